@@ -23,7 +23,7 @@ final class ArchitecturePageTest {
     private static final List<String> MODULES =
             List.of("cluster", "component-auth", "turn-relay", "xmpp-server", "deploy");
 
-    /** Matches {@code Router}, {@code Endpoint.commit} and {@code Features.all()}. */
+    /** Matches {@code Router}, {@code Endpoint.commit} and {@code XmppFeatureCatalog.all()}. */
     private static final Pattern REFERENCE = Pattern.compile("`([A-Z]\\w*[a-z]\\w*)(?:\\.(\\w+))?(?:\\(\\))?`");
 
     private final Map<String, List<Path>> sources = new HashMap<>();

@@ -31,7 +31,7 @@ import org.trestle.deploy.bridge.ArchiveReader;
 import org.trestle.deploy.bridge.JidConflictSimulator;
 import org.trestle.deploy.bridge.JoinLeaveRoomClient;
 import org.trestle.deploy.bridge.OperatorWriteSimulator;
-import org.trestle.deploy.bridge.UserTraffic;
+import org.trestle.deploy.bridge.UserTrafficGenerator;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 import org.trestle.deploy.history.HistoryVerdict;
@@ -68,7 +68,7 @@ final class HistoriesIT {
     private final Path file = Path.of(System.getProperty("trestle.history", "target/history.txt"));
     private Fault.Environment scene;
     private HistoryFile history;
-    private UserTraffic userTraffic;
+    private UserTrafficGenerator userTraffic;
     private JidConflictSimulator rover;
     private OperatorWriteSimulator writes;
 
@@ -129,7 +129,7 @@ final class HistoriesIT {
         List<InetSocketAddress> clients = cluster.nodes().stream()
                 .map(node -> new InetSocketAddress(node.address(), node.clientPort()))
                 .toList();
-        userTraffic = closing.add(new UserTraffic(passwords, ROOM, clients, line -> {}, history));
+        userTraffic = closing.add(new UserTrafficGenerator(passwords, ROOM, clients, line -> {}, history));
         rover = closing.add(
                 new JidConflictSimulator("rover@" + TestCluster.DOMAIN, "password of rover", clients, history));
         writes = new OperatorWriteSimulator(

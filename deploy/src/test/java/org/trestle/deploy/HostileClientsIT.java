@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.deploy.HostileVisitor.Identity;
 
 /**
@@ -223,9 +223,9 @@ final class HostileClientsIT {
     }
 
     private static boolean countsBytes(String sample) {
-        return Stream.of(Resource.values())
+        return Stream.of(LimitedResource.values())
                 .anyMatch(resource ->
-                        resource.unit() == Resource.Unit.BYTES && sample.contains('"' + resource.id() + '"'));
+                        resource.unit() == LimitedResource.Unit.BYTES && sample.contains('"' + resource.id() + '"'));
     }
 
     private List<String> excessHeaps(List<Long> before) throws Exception {

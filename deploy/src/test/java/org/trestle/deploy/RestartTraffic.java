@@ -11,8 +11,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.trestle.deploy.bridge.BridgeTraffic;
-import org.trestle.deploy.bridge.MessageFlow;
+import org.trestle.deploy.bridge.BridgeTrafficGenerator;
+import org.trestle.deploy.bridge.NumberedStanzaFlow;
 
 /**
  * Three users and two call bridges that exchange messages continuously while each node in turn is drained and
@@ -27,7 +27,7 @@ final class RestartTraffic implements AutoCloseable {
     private final List<ChatTrafficClient> users = new ArrayList<>();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private final TestCluster cluster;
-    private final BridgeTraffic bridges;
+    private final BridgeTrafficGenerator bridges;
     private int turn;
 
     /** Starts the traffic once all clients are connected. */
@@ -43,7 +43,7 @@ final class RestartTraffic implements AutoCloseable {
                 cluster.addBridge("cb2"));
         List<InetSocketAddress> ports =
                 Stream.of(1, 2, 3).map(cluster::components).toList();
-        bridges = closing.add(new BridgeTraffic(secrets, ports, line -> {}));
+        bridges = closing.add(new BridgeTrafficGenerator(secrets, ports, line -> {}));
         for (int i = 0; i < USERS.size(); i++) {
             String name = USERS.get(i);
             users.add(closing.add(new ChatTrafficClient(name, name, cluster.nodes(), i, tracker)));
@@ -100,17 +100,17 @@ final class RestartTraffic implements AutoCloseable {
         System.out.println(what + ": " + count + "; the highest latency of a message was "
                 + tracker.longest().toMillis() + " ms, of a stanza between call bridges "
                 + bridges.exchanges().stream()
-                        .mapToLong(MessageFlow::longestMillis)
+                        .mapToLong(NumberedStanzaFlow::longestMillis)
                         .max()
                         .orElse(0) + " ms");
         assertTrue(count.delivered() > 100L * USERS.size(), "users sent messages: " + count);
-        for (MessageFlow exchange : bridges.exchanges()) {
+        for (NumberedStanzaFlow exchange : bridges.exchanges()) {
             assertTrue(exchange.deliveredCount() > 0);
         }
     }
 
     private long lost() {
-        return bridges.exchanges().stream().mapToLong(MessageFlow::lost).sum();
+        return bridges.exchanges().stream().mapToLong(NumberedStanzaFlow::lost).sum();
     }
 
     @Override

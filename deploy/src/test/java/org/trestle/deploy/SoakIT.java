@@ -26,8 +26,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.trestle.deploy.bridge.BridgeTraffic;
-import org.trestle.deploy.bridge.MessageFlow;
+import org.trestle.deploy.bridge.BridgeTrafficGenerator;
+import org.trestle.deploy.bridge.NumberedStanzaFlow;
 import org.trestle.deploy.bridge.OperatorWriteSimulator;
 
 /**
@@ -52,7 +52,7 @@ final class SoakIT {
     private final Random random = new Random(seed);
     private TestCluster cluster;
     private Namespaces network;
-    private BridgeTraffic bridges;
+    private BridgeTrafficGenerator bridges;
     private OperatorWriteSimulator writes;
 
     @BeforeEach
@@ -78,7 +78,7 @@ final class SoakIT {
         }
         List<InetSocketAddress> ports =
                 Stream.of(1, 2, 3).map(cluster::components).toList();
-        bridges = closing.add(new BridgeTraffic(secrets, ports, line -> {}));
+        bridges = closing.add(new BridgeTrafficGenerator(secrets, ports, line -> {}));
         writes = new OperatorWriteSimulator(
                 cluster.nodes().stream().map(NodeProcess::directory).toList(), Duration.ofMillis(WRITES_MILLIS));
     }
@@ -194,14 +194,16 @@ final class SoakIT {
         List<MessageTracker.TrackedMessage> avoidable = missing.stream()
                 .filter(MessageTracker.TrackedMessage::isAvoidable)
                 .toList();
-        long sent = bridges.exchanges().stream().mapToLong(MessageFlow::sent).sum();
+        long sent =
+                bridges.exchanges().stream().mapToLong(NumberedStanzaFlow::sent).sum();
         long delivered = bridges.exchanges().stream()
-                .mapToLong(MessageFlow::deliveredCount)
+                .mapToLong(NumberedStanzaFlow::deliveredCount)
                 .sum();
         long returned = bridges.exchanges().stream()
-                .mapToLong(MessageFlow::returnedCount)
+                .mapToLong(NumberedStanzaFlow::returnedCount)
                 .sum();
-        long lost = bridges.exchanges().stream().mapToLong(MessageFlow::lost).sum();
+        long lost =
+                bridges.exchanges().stream().mapToLong(NumberedStanzaFlow::lost).sum();
         StringBuilder text = new StringBuilder();
         text.append("| fault | count | recovery time, median | worst |\n|---|---|---|---|\n");
         recoveries.forEach((mishap, times) -> {

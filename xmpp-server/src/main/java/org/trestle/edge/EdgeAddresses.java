@@ -13,8 +13,8 @@ import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.ports.PortCheck;
 import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.turn.RelayAddressPlan;
 import org.trestle.node.turn.RelayAddressPlanner;
-import org.trestle.node.turn.RelayPlan;
 import org.trestle.node.turn.TurnConfig;
 
 /**
@@ -28,7 +28,7 @@ public final class EdgeAddresses {
      * Determines the addresses of the edge's TURN relay. By default, the relay listens for clients on both the inner
      * (cluster-facing) and the outer (Internet-facing) address, and opens its relayed ports on the outer address.
      */
-    public static RelayPlan relayPlan(EdgeConfig edge, TurnConfig turn) throws ConsoleException {
+    public static RelayAddressPlan relayPlan(EdgeConfig edge, TurnConfig turn) throws ConsoleException {
         List<InetAddress> own = RelayAddressPlanner.hostAddresses();
         requireOwn(edge.inner(), "inner", own);
         requireOwn(edge.outer(), "outer", own);
@@ -69,7 +69,7 @@ public final class EdgeAddresses {
         }
     }
 
-    static AdvertisedEdgeConfig profile(EdgeConfig edge, RelayPlan plan) {
+    static AdvertisedEdgeConfig profile(EdgeConfig edge, RelayAddressPlan plan) {
         TurnConfig turn = plan.config();
         return new AdvertisedEdgeConfig(
                 plan.advertisedAddress(),

@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.edge.EdgeDataDirectory.Enrollment;
-import org.trestle.edge.forward.ClusterAuthorizer;
+import org.trestle.edge.forward.ClusterEnrollmentAuthorizer;
 
 /**
  * Grants access to the edge only to the cluster that enrolled with the edge's enrollment token. It reads the enrollment
  * from the data directory for each decision, so {@code trestle edge init} takes effect without a restart. Thread-safe.
  */
-final class EnrollmentTokenAuthorizer implements ClusterAuthorizer {
+final class EnrollmentTokenAuthorizer implements ClusterEnrollmentAuthorizer {
     private static final Logger log = LoggerFactory.getLogger(EnrollmentTokenAuthorizer.class);
     private static final String NEW_TOKEN = "print a new token on the edge's host with: trestle edge init";
 

@@ -36,11 +36,11 @@ public final class AcceptFailureBackoff extends ChannelInboundHandlerAdapter {
 
     private static final Logger LOG = LoggerFactory.getLogger(AcceptFailureBackoff.class);
 
-    private final EventCounters<Admission.Event> counters;
+    private final EnumMetricCounters<ListenerConnectionLimiter.Event> counters;
     private Duration backoff = MIN_BACKOFF;
     private boolean failing;
 
-    public AcceptFailureBackoff(EventCounters<Admission.Event> counters) {
+    public AcceptFailureBackoff(EnumMetricCounters<ListenerConnectionLimiter.Event> counters) {
         this.counters = counters;
     }
 
@@ -69,7 +69,7 @@ public final class AcceptFailureBackoff extends ChannelInboundHandlerAdapter {
             context.fireExceptionCaught(cause);
             return;
         }
-        counters.count(Admission.Event.ACCEPT_FAILED);
+        counters.count(ListenerConnectionLimiter.Event.ACCEPT_FAILED);
         if (!failing) {
             failing = true;
             LOG.warn(

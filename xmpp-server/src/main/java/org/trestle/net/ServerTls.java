@@ -93,7 +93,7 @@ public final class ServerTls {
                         SelectedListenerFailureBehavior.ACCEPT,
                         protocols));
         if (!authorities.isEmpty()) {
-            builder.clientAuth(ClientAuth.OPTIONAL).trustManager(new DeferredClientTrustManager(authorities));
+            builder.clientAuth(ClientAuth.OPTIONAL).trustManager(new SaslDeferredTrustManager(authorities));
         }
         return builder.build();
     }
@@ -141,7 +141,7 @@ public final class ServerTls {
                 : SslContextBuilder.forServer(
                         new OpenSslCachingX509KeyManagerFactory(new SingleKeyManagerFactory(keys)));
         return builder.sslProvider(chosen)
-                .trustManager(new DeferredClientTrustManager(
+                .trustManager(new SaslDeferredTrustManager(
                         List.of())) // An explicit trust manager avoids needlessly loading the system's CAs.
                 .protocols("TLSv1.3", "TLSv1.2")
                 .ciphers(CIPHERS, SupportedCipherSuiteFilter.INSTANCE);

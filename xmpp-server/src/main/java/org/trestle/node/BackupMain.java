@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.node.backup.BackupCommands;
 import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.shell.Invocation;
+import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.node.shell.LocalTerminal;
 
 /**
@@ -41,7 +41,7 @@ public final class BackupMain {
         }
         System.exit(new CommandDispatcher(List.of(BackupCommands.check()))
                 .run(
-                        new Invocation("trestle", arguments),
+                        new CommandLineInvocation("trestle", arguments),
                         new LocalTerminal(Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));
     }
 }

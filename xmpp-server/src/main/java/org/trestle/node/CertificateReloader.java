@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.pki.FileChangeDetector;
 import org.trestle.node.settings.LocalNodeSettings;
@@ -31,7 +31,7 @@ final class CertificateReloader implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(CertificateReloader.class);
 
     private final NodeOptions options;
-    private final TaskMonitor monitor;
+    private final BackgroundTaskHealth monitor;
     private final LocalNodeSettingsManager changes;
     private final Runnable renew;
     private final FileChangeDetector watch;
@@ -48,7 +48,7 @@ final class CertificateReloader implements AutoCloseable {
      * {@link LocalNodeSettingsManager}.
      */
     CertificateReloader(NodeOptions options, LocalNodeSettingsManager changes, Runnable renew, MeterRegistry registry) {
-        this.monitor = new TaskMonitor("certificate-file-watch", registry);
+        this.monitor = new BackgroundTaskHealth("certificate-file-watch", registry);
         this.options = options;
         this.changes = changes;
         this.renew = renew;

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.shell.ConsoleClient;
-import org.trestle.node.shell.StartCommand;
+import org.trestle.node.shell.NodeStartCommandHint;
 
 /** Keeps root from creating files that the node's own user cannot open, and explains such files if they exist. */
 final class DataDirectoryOwnership {
@@ -24,7 +24,7 @@ final class DataDirectoryOwnership {
      * @param user the current user
      * @param runCommand the command line that started the node
      */
-    static void requireOwner(Path data, String user, Installation installation, String runCommand)
+    static void requireOwner(Path data, String user, InstallationEnvironment installation, String runCommand)
             throws StartException {
         if (!user.equals(ROOT) || installation.isContainer() || !Files.isDirectory(data)) {
             return;
@@ -39,7 +39,7 @@ final class DataDirectoryOwnership {
                 throw new StartException("the data directory " + data + " belongs to " + owner
                         + ", and a node that runs as root would leave files in it that " + owner
                         + " cannot open; nothing was changed. Run \""
-                        + (isService ? StartCommand.packaged() : "runuser -u " + owner + " -- " + runCommand)
+                        + (isService ? NodeStartCommandHint.packaged() : "runuser -u " + owner + " -- " + runCommand)
                         + "\" instead");
             }
         } catch (IOException unreadable) {

@@ -14,13 +14,13 @@ import org.slf4j.LoggerFactory;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.diagnostics.doctor.DoctorReport;
+import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.node.shell.ConsoleClient;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.Invocation;
+import org.trestle.node.shell.NodeStartCommandHint;
 import org.trestle.node.shell.ResponsivenessProbe;
-import org.trestle.node.shell.StartCommand;
 
 /**
  * The entry point of {@code trestle doctor}. It queries the node if it is running, and otherwise diagnoses why it is
@@ -66,12 +66,13 @@ public final class DoctorMain {
                 throw new ConsoleException(String.valueOf(failure.getMessage()).replace("\n", "; usage: "));
             });
         }
-        List<Finding> findings;
+        List<DiagnosticFinding> findings;
         try {
-            boolean isPackaged =
-                    arguments.config() == null && arguments.data() == null && Files.isReadable(StartCommand.PACKAGED);
+            boolean isPackaged = arguments.config() == null
+                    && arguments.data() == null
+                    && Files.isReadable(NodeStartCommandHint.PACKAGED);
             NodeOptions options =
-                    NodeOptions.load(isPackaged ? StartCommand.PACKAGED : arguments.config(), arguments.data());
+                    NodeOptions.load(isPackaged ? NodeStartCommandHint.PACKAGED : arguments.config(), arguments.data());
             Path data = options.node().data();
             if (!ResponsivenessProbe.responds(data)) {
                 findings = List.of(StartupDiagnosis.unresponsive(data));
@@ -87,7 +88,7 @@ public final class DoctorMain {
             } else {
                 findings = StartupDiagnosis.findings(
                         options.node(),
-                        isPackaged ? StartCommand.packaged() : commandLine("run", arguments),
+                        isPackaged ? NodeStartCommandHint.packaged() : commandLine("run", arguments),
                         commandLine("doctor", arguments));
             }
         } catch (ConfigurationException failure) {
@@ -107,7 +108,7 @@ public final class DoctorMain {
         List<String> typed = json ? List.of("doctor", JSON) : List.of("doctor");
         return new CommandDispatcher(List.of(
                         ConsoleCommand.readOnly("doctor", "", "", DoctorReport.FIELDS, request -> supplier.get())))
-                .run(new Invocation("trestle", typed), new Help.OutputOnlyTerminal(out));
+                .run(new CommandLineInvocation("trestle", typed), new Help.OutputOnlyTerminal(out));
     }
 
     /** Returns the command line that runs {@code subcommand} for the same node. */

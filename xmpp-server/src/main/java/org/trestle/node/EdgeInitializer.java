@@ -20,7 +20,7 @@ import org.trestle.edge.protocol.EnrollmentToken;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.edge.EdgeRecord;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.turn.RelayPlan;
+import org.trestle.node.turn.RelayAddressPlan;
 
 /**
  * Implements {@code trestle edge init}: it creates the configuration file and the key of an edge proxy, and issues the
@@ -42,7 +42,7 @@ final class EdgeInitializer {
             throws ConfigurationException, ConsoleException, IOException {
         NodeOptions options = configuration(file, given);
         EdgeConfig config = options.edge();
-        RelayPlan plan = EdgeAddresses.relayPlan(config, options.turn());
+        RelayAddressPlan plan = EdgeAddresses.relayPlan(config, options.turn());
         EdgeDataDirectory directory = new EdgeDataDirectory(config.data());
         if (!reset && directory.isEnrolled()) {
             throw new ConsoleException(

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.edge.RunningEdge;
+import org.trestle.edge.EdgeProxyServer;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.logs.Logs;
 import org.trestle.node.pki.CertificateValidator;
@@ -126,8 +126,8 @@ public final class EdgeMain {
         try (DataDirectoryLock directory =
                 DataDirectoryLock.acquire(options.edge().data())) {
             NativeLibraryDirectory.choose(directory.path());
-            try (RunningEdge edge =
-                    RunningEdge.start(options.edge(), options.turn(), CertificateValidator.of(options.node()))) {
+            try (EdgeProxyServer edge =
+                    EdgeProxyServer.start(options.edge(), options.turn(), CertificateValidator.of(options.node()))) {
                 Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(stopping, stopped), "stop"));
                 SystemdNotifier.ready();
                 FileChangeDetector files = new FileChangeDetector(

@@ -10,39 +10,39 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgePolicy;
-import org.trestle.net.port.DetectionLimits;
-import org.trestle.net.port.PortService;
+import org.trestle.net.port.ProtocolDetectionLimits;
+import org.trestle.net.port.SharedPortProtocol;
 import org.trestle.node.acme.TlsAlpnChallengeService;
 import org.trestle.node.config.HostName;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.console.Capability;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.edge.EdgeCredentials;
+import org.trestle.node.edge.EdgePublicHostname;
 import org.trestle.node.edge.EdgeStore;
-import org.trestle.node.edge.PublishedName;
-import org.trestle.node.edge.admin.EdgeCapability;
+import org.trestle.node.edge.admin.EdgeAdminClient;
+import org.trestle.node.edge.admin.EdgeAdminOperations;
 import org.trestle.node.edge.admin.EdgeCommands;
-import org.trestle.node.edge.admin.EdgeControl;
-import org.trestle.node.edge.admin.EdgeController;
 import org.trestle.node.edge.admin.EdgeDiagnostics;
+import org.trestle.node.edge.admin.EdgeProxySubsystem;
 import org.trestle.node.edge.link.EdgeLinks;
 import org.trestle.node.edge.link.LinkState;
-import org.trestle.node.edge.serve.EdgeAwareRelays;
-import org.trestle.node.edge.serve.PublishedCertificates;
+import org.trestle.node.edge.serve.EdgeTurnServerAdvertiser;
+import org.trestle.node.edge.serve.PublicHostCertificateSelector;
 import org.trestle.node.edge.serve.TunnelledClientDispatcher;
-import org.trestle.node.federation.FederationPortService;
-import org.trestle.node.pki.IdentityLoader;
+import org.trestle.node.federation.FederationSharedPortProtocol;
 import org.trestle.node.pki.NodeCertificates;
+import org.trestle.node.pki.TlsIdentityArgumentLoader;
 import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.spaces.JoinLinks;
-import org.trestle.node.turn.TurnTables;
+import org.trestle.node.spaces.GuestJoinLinkBuilder;
+import org.trestle.node.turn.ReplicatedTurnCredentialStore;
+import org.trestle.node.turn.external.AdvertisedTurnServers;
 import org.trestle.node.turn.external.ExternalTurnServerStore;
-import org.trestle.node.turn.external.OfferedRelays;
 import org.trestle.node.web.PublicHttpServers;
 import org.trestle.node.web.WebService;
-import org.trestle.node.xmpp.XmppPortService;
-import org.trestle.xmpp.feature.ExternalServices;
+import org.trestle.node.xmpp.XmppSharedPortProtocol;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 
 /** Builds the components with which a node connects to the edge proxies in the DMZ. */
 final class EdgeProxyWiring {
@@ -50,19 +50,19 @@ final class EdgeProxyWiring {
 
     final EdgeStore store;
     final EdgeLinks links;
-    final PublishedCertificates certificates;
-    final EdgeControl control;
+    final PublicHostCertificateSelector certificates;
+    final EdgeAdminOperations control;
 
     private final NodeRuntime runtime;
-    private final TurnTables turnTables;
+    private final ReplicatedTurnCredentialStore turnTables;
 
     EdgeProxyWiring(
             NodeConfig config,
             NodeRuntime runtime,
             NodeCertificates keys,
-            TurnTables turnTables,
+            ReplicatedTurnCredentialStore turnTables,
             LocalNodeSettingsManager changes,
-            ShutdownStack started) {
+            ReverseOrderCloser started) {
         this.runtime = runtime;
         this.turnTables = turnTables;
         store = new EdgeStore(runtime.cluster.tables());
@@ -77,13 +77,13 @@ final class EdgeProxyWiring {
         // connect through an edge can thus be handed over to other nodes like direct clients.
         started.add("edge links", links);
         started.add("edge keys", turnTables.onChange(links::refresh));
-        control = new EdgeController(
+        control = new EdgeAdminClient(
                 runtime.cluster,
                 links,
                 edge -> EdgeCredentials.forEdge(edge, turnTables.credentials())
                         .issue(EdgePolicy.PROBE_ACCOUNT, turnTables.lifetime(), runtime.timers.now()));
         registerMetrics();
-        certificates = new PublishedCertificates(store, keys.keys(), runtime.timers::now);
+        certificates = new PublicHostCertificateSelector(store, keys.keys(), runtime.timers::now);
         keys.onReload(certificates::reload);
         started.add("published certificates", store.onChange(() -> changes.submit(certificates::reload)));
     }
@@ -135,10 +135,10 @@ final class EdgeProxyWiring {
      * Returns the source of the TURN servers that are offered to clients and call bridges. The offer depends on whether
      * the requester is inside the network or connects from outside through an edge proxy.
      */
-    ExternalServices relays(ExternalServices ofNodes, ExternalTurnServerStore external) {
-        return new EdgeAwareRelays(new EdgeAwareRelays.Parts(
-                new OfferedRelays(ofNodes, external, runtime.timers::now),
-                new OfferedRelays(ExternalServices.NONE, external, runtime.timers::now),
+    ExtDiscoServiceProvider relays(ExtDiscoServiceProvider ofNodes, ExternalTurnServerStore external) {
+        return new EdgeTurnServerAdvertiser(new EdgeTurnServerAdvertiser.Parts(
+                new AdvertisedTurnServers(ofNodes, external, runtime.timers::now),
+                new AdvertisedTurnServers(ExtDiscoServiceProvider.NONE, external, runtime.timers::now),
                 links,
                 turnTables::credentials,
                 turnTables::lifetime,
@@ -164,13 +164,13 @@ final class EdgeProxyWiring {
     String joinOrigin(@Nullable String inside) {
         return store.published().stream()
                 .filter(name -> !store.edges().isEmpty())
-                .min(Comparator.comparing(PublishedName::isAddress))
-                .map(name -> JoinLinks.origin(name.name(), httpsPort(null)))
+                .min(Comparator.comparing(EdgePublicHostname::isAddress))
+                .map(name -> GuestJoinLinkBuilder.origin(name.name(), httpsPort(null)))
                 .orElse(inside);
     }
 
-    EdgeCapability commands(IdentityLoader identities, DnsResolver resolver) {
-        return new EdgeCapability(
+    EdgeProxySubsystem commands(TlsIdentityArgumentLoader identities, DnsResolver resolver) {
+        return new EdgeProxySubsystem(
                 new EdgeCommands.Parts(
                         runtime.cluster,
                         store,
@@ -191,7 +191,7 @@ final class EdgeProxyWiring {
                         runtime.timers::now)));
     }
 
-    private static PortService acmeChallenges(NodeServices services) throws ConsoleException {
+    private static SharedPortProtocol acmeChallenges(XmppAndTurnWiring services) throws ConsoleException {
         try {
             return new TlsAlpnChallengeService(services.challenges);
         } catch (SSLException unusable) {
@@ -200,28 +200,28 @@ final class EdgeProxyWiring {
     }
 
     /** Returns the subsystem that connects to the edge proxies and serves the client connections that they tunnel. */
-    Capability tunnels(NodeOptions options, NodeServices services, WebService.Dependencies web)
+    Subsystem tunnels(NodeOptions options, XmppAndTurnWiring services, WebService.Dependencies web)
             throws ConsoleException {
         PublicHttpServers http = new PublicHttpServers(web, certificates.keys(), this::httpsPort);
-        DetectionLimits defaults = DetectionLimits.DEFAULT;
+        ProtocolDetectionLimits defaults = ProtocolDetectionLimits.DEFAULT;
         TunnelledClientDispatcher ports = new TunnelledClientDispatcher(
                 new TunnelledClientDispatcher.Services(
-                        new XmppPortService(services.xmppSettings::clientTls, services.service::adopt),
+                        new XmppSharedPortProtocol(services.xmppSettings::clientTls, services.service::adopt),
                         http.secure(),
                         http.plain(),
                         acmeChallenges(services),
                         web.socks(),
-                        new FederationPortService(services.federation.tls(), services.service::federation)),
+                        new FederationSharedPortProtocol(services.federation.tls(), services.service::federation)),
                 () -> services.service.web() != null
                         && web.serving().getAsBoolean()
                         && web.accepting().getAsBoolean(),
-                new DetectionLimits(
+                new ProtocolDetectionLimits(
                         defaults.undecided(),
                         options.xmpp().limits().unauthenticatedPerAddress(),
                         defaults.decision(),
                         services.gate),
                 services.xmppSettings.buffers());
-        return new Capability() {
+        return new Subsystem() {
             @Override
             public String name() {
                 return "edge tunnels";

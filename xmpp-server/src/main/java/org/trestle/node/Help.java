@@ -9,8 +9,8 @@ import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.manual.Manual;
 import org.trestle.node.manual.ManualFiles;
 import org.trestle.node.manual.ShellCompletion;
+import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.Terminal;
 
 /**
@@ -23,12 +23,12 @@ public final class Help {
 
     /** Prints the help that a node would print for these arguments, and returns the exit code. */
     public static int show(String program, List<String> typed, OutputStream out) throws IOException {
-        return Capabilities.described().run(new Invocation(program, typed), new OutputOnlyTerminal(out));
+        return NodeSubsystems.described().run(new CommandLineInvocation(program, typed), new OutputOnlyTerminal(out));
     }
 
     /** Prints a manual page or the shell completion script. */
     public static int manual(String program, List<String> typed, OutputStream out) throws IOException {
-        List<ConsoleCommand<?>> commands = Capabilities.described().commands();
+        List<ConsoleCommand<?>> commands = NodeSubsystems.described().commands();
         String page = typed.size() < 2 ? program : typed.get(1);
         String text;
         if (typed.get(0).equals("completion")) {
@@ -47,7 +47,7 @@ public final class Help {
 
     /** Writes all manual pages and completion scripts under a directory such as {@code /usr/share}, for packaging. */
     public static void main(String[] folder) throws IOException {
-        new ManualFiles(Capabilities.described().commands()).write(Path.of(folder[0]));
+        new ManualFiles(NodeSubsystems.described().commands()).write(Path.of(folder[0]));
     }
 
     /** An output-only terminal, which cannot read files or prompt. */

@@ -122,7 +122,7 @@ public final class Main {
             return SystemdNotifier.configurationExitCode();
         }
         try {
-            Installation installation = Installation.current();
+            InstallationEnvironment installation = InstallationEnvironment.current();
             DataDirectoryOwnership.requireOwner(
                     config.node().data(),
                     System.getProperty("user.name"),

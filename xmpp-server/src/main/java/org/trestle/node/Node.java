@@ -6,10 +6,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.node.cluster.ReadinessMonitor;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.pki.PkiDirectoryTerminal;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.pki.PkiException;
+import org.trestle.node.pki.PkiFileResolvingTerminal;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.ConsoleServer;
 
@@ -17,7 +17,7 @@ import org.trestle.node.shell.ConsoleServer;
 final class Node implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Node.class);
 
-    private final ShutdownStack started = new ShutdownStack();
+    private final ReverseOrderCloser started = new ReverseOrderCloser();
     private final NodeOptions options;
     private final NodeConfig config;
 
@@ -57,11 +57,11 @@ final class Node implements AutoCloseable {
     private void build() throws StartException, IOException, PkiException, ConsoleException {
         NodeRuntime runtime = new NodeRuntime(options, started);
         NodeAuthentication access = new NodeAuthentication(options, runtime, started);
-        NodeServices services = new NodeServices(options, runtime, access, started);
+        XmppAndTurnWiring services = new XmppAndTurnWiring(options, runtime, access, started);
         NodeMonitoring monitoring = new NodeMonitoring(options, runtime, access, services, started);
-        NodeAdministration administration = new NodeAdministration(options, runtime, access, services, monitoring);
+        AdminInterfaceWiring administration = new AdminInterfaceWiring(options, runtime, access, services, monitoring);
         commands = administration.commands;
-        administration.capabilities.forEach(each -> started.add(each.name(), each));
+        administration.subsystems.forEach(each -> started.add(each.name(), each));
         ReadinessMonitor readiness = new ReadinessMonitor(
                 config,
                 runtime.cluster,
@@ -86,8 +86,8 @@ final class Node implements AutoCloseable {
             certificates.reloadNow();
             services.acme.now();
         };
-        for (Capability capability : administration.capabilities) {
-            capability.start();
+        for (Subsystem subsystem : administration.subsystems) {
+            subsystem.start();
         }
         certificates.start();
         services.acme.begin();
@@ -95,7 +95,7 @@ final class Node implements AutoCloseable {
                 config.data(),
                 config.console(),
                 (typed, terminal) ->
-                        administration.commands.run(typed, new PkiDirectoryTerminal(terminal, runtime.files)));
+                        administration.commands.run(typed, new PkiFileResolvingTerminal(terminal, runtime.files)));
         started.add("console", console);
         log.info("node {} runs with its data in {}", config.node().name(), config.data());
         readiness.start(); // Report readiness last, because a script may run a command as soon as it sees READY.

@@ -14,7 +14,7 @@ import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.keys.ClusterKey;
-import org.trestle.auth.sasl.AccountMechanisms;
+import org.trestle.auth.sasl.AccountSaslMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.node.ClusterNode;
@@ -22,7 +22,7 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.ldap.LdapService;
 import org.trestle.node.pki.PkiException;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.xmpp.LoginMechanisms;
 import org.trestle.xmpp.feature.jitsi.token.TokenMechanisms;
 import org.trestle.xmpp.feature.pubsub.AccountPepDataAccess;
@@ -41,12 +41,12 @@ final class NodeAuthentication {
     final List<X509Certificate> authorities;
     final SaslMechanisms mechanisms;
 
-    NodeAuthentication(NodeOptions options, NodeRuntime runtime, ShutdownStack started)
+    NodeAuthentication(NodeOptions options, NodeRuntime runtime, ReverseOrderCloser started)
             throws IOException, PkiException {
         NodeConfig config = options.node();
         ClusterNode cluster = runtime.cluster;
         Timers timers = runtime.timers;
-        SharedSettings settings = runtime.settings;
+        ClusterWideSettingsStore settings = runtime.settings;
         KeyDerivation derivation = KeyDerivation.standard(runtime.random);
         started.add("key derivation", derivation);
         clusterKey = new ClusterKey(cluster.tables(), runtime.random);
@@ -72,7 +72,7 @@ final class NodeAuthentication {
                 LoginMechanisms.mechanisms(
                         options.xmpp().clients(),
                         authorities,
-                        new AccountMechanisms.Keys(passwords, derivation, clusterKey, accounts.tokens()),
+                        new AccountSaslMechanisms.Keys(passwords, derivation, clusterKey, accounts.tokens()),
                         settings::anonymous,
                         runtime.metrics),
                 timers::now,
@@ -94,7 +94,7 @@ final class NodeAuthentication {
      * Returns the XMPP domains that this node serves. While the replicated settings contain no domain, the domain in
      * the configuration file is used, because it cannot be committed until a leader is elected.
      */
-    private static List<String> served(SharedSettings settings, NodeConfig config) {
+    private static List<String> served(ClusterWideSettingsStore settings, NodeConfig config) {
         List<String> names = settings.domainNames();
         String configured = config.domain();
         return names.isEmpty() && configured != null ? List.of(configured) : names;

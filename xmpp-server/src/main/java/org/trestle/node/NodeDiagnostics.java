@@ -14,16 +14,16 @@ import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.diagnostics.monitoring.ActivityMonitor;
 import org.trestle.node.diagnostics.probe.BridgeProbe;
 import org.trestle.node.diagnostics.probe.PortProbe;
-import org.trestle.node.dns.ClusterTopologySource;
+import org.trestle.node.dns.ClusterDnsTopologyProvider;
 import org.trestle.node.dns.DnsCheck;
 import org.trestle.node.dns.DnsCommands;
 import org.trestle.node.dns.DnsResolver;
+import org.trestle.node.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.LoginJournal;
-import org.trestle.node.sessions.ResolvedRefusalTracker;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.LocalNodeSettingsManager;
-import org.trestle.node.settings.SharedSettings;
-import org.trestle.node.turn.ClusterRelays;
+import org.trestle.node.turn.ClusterRelayRegistry;
 
 /**
  * Builds the on-demand diagnostics (DNS, call bridge and port probes, host checks) and owns their thread pool. Other
@@ -46,21 +46,21 @@ final class NodeDiagnostics implements AutoCloseable {
 
     NodeDiagnostics(
             Cluster cluster,
-            SharedSettings settings,
+            ClusterWideSettingsStore settings,
             NodeConfig config,
             ActivityMonitor watch,
-            ClusterRelays relays,
+            ClusterRelayRegistry relays,
             LocalNodeSettingsManager changes,
             DnsResolver resolver,
             CallBridges callBridges,
             LoginJournal journal,
-            ResolvedRefusalTracker resolvedRefusals,
+            BridgeLoginRecoveryTracker resolvedRefusals,
             BooleanSupplier serving,
             ClockCheck clocks) {
         threads.allowCoreThreadTimeOut(true);
         ClusterQuery clusterQuery = new ClusterQuery(cluster);
-        ClusterTopologySource topologySource =
-                new ClusterTopologySource(cluster, settings, config.listen(), relays::all);
+        ClusterDnsTopologyProvider topologySource =
+                new ClusterDnsTopologyProvider(cluster, settings, config.listen(), relays::all);
         DnsCheck check = new DnsCheck(topologySource, resolver, clusterQuery, threads);
         this.dns = new DnsCommands.Dependencies(changes, resolver, topologySource, check, watch::bridgesConnected);
         this.probe = new BridgeProbe(new BridgeProbe.Parts(

@@ -4,32 +4,32 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.shredzone.acme4j.Login;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.socks.SocksProxy;
-import org.trestle.node.spaces.JoinLinks;
+import org.trestle.node.spaces.GuestJoinLinkBuilder;
 import org.trestle.node.upload.UploadDiagnostics;
 import org.trestle.node.upload.UploadService;
-import org.trestle.node.upload.storage.BucketAccess;
+import org.trestle.node.upload.storage.S3BucketProvider;
 import org.trestle.store.blob.DiskBlobStore;
-import org.trestle.xmpp.feature.ExternalServices;
-import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
 import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
 
 /** Builds a node's services for file transfer: HTTP upload and the SOCKS5 proxy. */
-final class NodeFileTransfer implements FileServices {
+final class NodeFileTransfer implements FileTransferEndpoints {
     final UploadService uploads;
     final UploadDiagnostics diagnostics;
     final SocksProxy proxy;
 
     NodeFileTransfer(NodeConfig config, NodeRuntime runtime, EdgeProxyWiring edges) throws IOException {
-        String own = JoinLinks.originOf(config);
+        String own = GuestJoinLinkBuilder.originOf(config);
         GuestPolicyStore guests = new GuestPolicyStore(runtime.cluster.tables());
         uploads = new UploadService(
                 runtime.cluster,
                 new DiskBlobStore(
                         config.data().resolve(UploadService.DIRECTORY), DiskBlobStore.aboveReserve(config.data())),
-                BucketAccess::connectToS3,
+                S3BucketProvider::connectToS3,
                 () -> {
                     // Base download links on the most public address available, because users share these links with
                     // other people. In order of preference, this is the URL configured for guests, the origin that the
@@ -72,11 +72,12 @@ final class NodeFileTransfer implements FileServices {
      * Returns a source of external services (XEP-0215) that offers this node's file transfer services in addition to
      * the TURN servers in {@code relays}.
      */
-    ExternalServices addTo(ExternalServices relays) {
+    ExtDiscoServiceProvider addTo(ExtDiscoServiceProvider relays) {
         return new Combined(relays, this);
     }
 
-    private record Combined(ExternalServices relays, FileServices files) implements ExternalServices {
+    private record Combined(ExtDiscoServiceProvider relays, FileTransferEndpoints files)
+            implements ExtDiscoServiceProvider {
         @Override
         public List<Service> services() {
             return relays.services();
@@ -93,12 +94,12 @@ final class NodeFileTransfer implements FileServices {
         }
 
         @Override
-        public ExternalServices outside() {
+        public ExtDiscoServiceProvider outside() {
             return relays.outside();
         }
 
         @Override
-        public Subscription onChange(Runnable changed) {
+        public ListenerRegistration onChange(Runnable changed) {
             return relays.onChange(changed);
         }
     }

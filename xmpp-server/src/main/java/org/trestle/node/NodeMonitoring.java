@@ -7,17 +7,17 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
 import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.node.diagnostics.alarms.BackgroundTaskAlarms;
 import org.trestle.node.diagnostics.alarms.BridgeAlarms;
-import org.trestle.node.diagnostics.alarms.BudgetAlarms;
 import org.trestle.node.diagnostics.alarms.CertificateAlarms;
 import org.trestle.node.diagnostics.alarms.ClockAlarms;
 import org.trestle.node.diagnostics.alarms.ClusterAlarms;
 import org.trestle.node.diagnostics.alarms.ExternalTurnAlarms;
 import org.trestle.node.diagnostics.alarms.HostAlarms;
-import org.trestle.node.diagnostics.alarms.MemberStartCommands;
+import org.trestle.node.diagnostics.alarms.MemberStartCommandCache;
 import org.trestle.node.diagnostics.alarms.RelayAlarms;
-import org.trestle.node.diagnostics.alarms.ServiceAlarms;
-import org.trestle.node.diagnostics.alarms.TaskAlarms;
+import org.trestle.node.diagnostics.alarms.ResourceBudgetAlarms;
+import org.trestle.node.diagnostics.alarms.ServiceNotRunningAlarms;
 import org.trestle.node.diagnostics.doctor.ClockCheck;
 import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.diagnostics.journal.Journal;
@@ -28,14 +28,14 @@ import org.trestle.node.diagnostics.metrics.ClusterMetrics;
 import org.trestle.node.diagnostics.metrics.MetricsScraper;
 import org.trestle.node.diagnostics.metrics.ProcessMetrics;
 import org.trestle.node.diagnostics.monitoring.ActivityMonitor;
-import org.trestle.node.diagnostics.monitoring.BridgeLocations;
+import org.trestle.node.diagnostics.monitoring.CallBridgeNodeLocator;
 import org.trestle.node.diagnostics.monitoring.MeterReader;
 import org.trestle.node.drain.DrainAlarms;
 import org.trestle.node.edge.admin.EdgeAlarms;
+import org.trestle.node.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.node.sessions.ClusterQuery;
-import org.trestle.node.sessions.ResolvedRefusalTracker;
-import org.trestle.node.settings.SharedSettings;
-import org.trestle.node.spaces.SpaceAlarms;
+import org.trestle.node.settings.ClusterWideSettingsStore;
+import org.trestle.node.spaces.MeetingSpaceAlarms;
 import org.trestle.node.store.PostgresCommands;
 import org.trestle.node.store.StoreAlarms;
 import org.trestle.node.syslog.Syslog;
@@ -49,19 +49,19 @@ final class NodeMonitoring {
     final ActivityMonitor watch;
     final Journal timeline;
     final NodeDiagnostics diagnosis;
-    final NodeReachability reachability;
+    final ReachabilityCheckWiring reachability;
     final MetricsScraper scraper;
 
     NodeMonitoring(
             NodeOptions options,
             NodeRuntime runtime,
             NodeAuthentication access,
-            NodeServices services,
-            ShutdownStack started) {
+            XmppAndTurnWiring services,
+            ReverseOrderCloser started) {
         NodeConfig config = options.node();
         ClusterNode cluster = runtime.cluster;
         Timers timers = runtime.timers;
-        SharedSettings settings = runtime.settings;
+        ClusterWideSettingsStore settings = runtime.settings;
         ExternalTurnAlarms externalRelayAlarms = new ExternalTurnAlarms(services.externalRelays, timers);
         started.add("external TURN server alarms", externalRelayAlarms);
         externalRelayAlarms.begin();
@@ -70,11 +70,11 @@ final class NodeMonitoring {
         logBuffer.start();
         syslog = new Syslog(config.node().name(), logBuffer);
         ClockCheck clocks = new ClockCheck(config.node().name(), new ClusterQuery(cluster), timers::now);
-        ResolvedRefusalTracker resolvedRefusals =
-                new ResolvedRefusalTracker(access.callBridges, cluster.directory(), timers::now);
+        BridgeLoginRecoveryTracker resolvedRefusals =
+                new BridgeLoginRecoveryTracker(access.callBridges, cluster.directory(), timers::now);
         alarms = new AlarmTracker(
                 List.of(
-                        new ClusterAlarms(cluster, new MemberStartCommands(cluster, options.startCommand())),
+                        new ClusterAlarms(cluster, new MemberStartCommandCache(cluster, options.startCommand())),
                         new CertificateAlarms(List.of(
                                 services.keys::problems,
                                 services.turn::certificateProblems,
@@ -93,19 +93,20 @@ final class NodeMonitoring {
                         access.ldap,
                         new ClockAlarms(clocks, timers::nanos),
                         new HostAlarms(config.node().name(), () -> HostResources.now(config.data())),
-                        new ServiceAlarms(config.node().name(), services.xmpp::enabled, services.turn::startFailure),
+                        new ServiceNotRunningAlarms(
+                                config.node().name(), services.xmpp::enabled, services.turn::startFailure),
                         new StoreAlarms(config.node().name(), runtime.store),
                         PostgresCommands.alarms(config.node().name(), runtime.database),
                         new DrainAlarms(cluster),
                         services.files.diagnostics,
-                        new SpaceAlarms(cluster, timers::now, runtime.random, runtime.metrics),
+                        new MeetingSpaceAlarms(cluster, timers::now, runtime.random, runtime.metrics),
                         new EdgeAlarms(config.node().name(), services.edges.links::states),
-                        new BudgetAlarms(config.node().name(), runtime.metrics, timers::nanos),
-                        new TaskAlarms(config.node().name(), runtime.metrics),
+                        new ResourceBudgetAlarms(config.node().name(), runtime.metrics, timers::nanos),
+                        new BackgroundTaskAlarms(config.node().name(), runtime.metrics),
                         syslog),
                 timers);
         allAlarms = new AlarmCollector(alarms, cluster);
-        BridgeLocations bridges = new BridgeLocations(cluster, access.callBridges, settings);
+        CallBridgeNodeLocator bridges = new CallBridgeNodeLocator(cluster, access.callBridges, settings);
         watch = new ActivityMonitor(cluster, timers, new MeterReader(runtime.metrics), bridges, logBuffer);
         timeline =
                 new Journal(config.data(), cluster, bridges::name, timers, services.changes::submit, runtime.metrics);
@@ -123,13 +124,13 @@ final class NodeMonitoring {
                 () -> services.xmpp.status().running() && !services.service.refusesClients(),
                 clocks);
         started.add("diagnosis", diagnosis);
-        reachability = new NodeReachability(options, runtime, services, diagnosis.threads());
+        reachability = new ReachabilityCheckWiring(options, runtime, services, diagnosis.threads());
         scraper = scraper(config, runtime, services, alarms);
         started.add("metrics scraper", scraper);
     }
 
     private static MetricsScraper scraper(
-            NodeConfig config, NodeRuntime runtime, NodeServices services, AlarmTracker alarms) {
+            NodeConfig config, NodeRuntime runtime, XmppAndTurnWiring services, AlarmTracker alarms) {
         ClusterNode cluster = runtime.cluster;
         DrainingNodes draining = new DrainingNodes(cluster.tables());
         BooleanSupplier ready =

@@ -64,7 +64,7 @@ record NodeOptions(
                 AcmeConfig.read(options),
                 NotificationConfig.read(options),
                 ReachabilityConfig.read(options),
-                Installation.current().startCommand(file, data),
+                InstallationEnvironment.current().startCommand(file, data),
                 options.given());
         BridgeConfig.read(
                 options); // Only the call bridge uses these options, but they are read here so that invalid values are

@@ -11,9 +11,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.node.ClusterNode;
-import org.trestle.cluster.raft.AtomixEngine;
+import org.trestle.cluster.raft.AtomixLogFactory;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.cluster.time.Timers;
 import org.trestle.net.NettyTransportSelector;
@@ -22,12 +22,12 @@ import org.trestle.node.logs.Logs;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.ports.PortCheck;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.LocalNodeSettings;
-import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.web.pages.PageFiles;
-import org.trestle.store.postgres.PostgresTier;
-import org.trestle.store.replica.CommittedRecordDispatcher;
+import org.trestle.store.postgres.PostgresArchiveStorage;
+import org.trestle.store.replica.CommittedStoreWriteDispatcher;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.turn.net.TurnTls;
 
@@ -51,11 +51,11 @@ final class NodeRuntime {
     final PrometheusMeterRegistry metrics;
     final PageFiles pages;
     final ClusterNode cluster;
-    final SharedSettings settings;
+    final ClusterWideSettingsStore settings;
     final ReplicatedStore store;
-    final PostgresTier database;
+    final PostgresArchiveStorage database;
 
-    NodeRuntime(NodeOptions options, ShutdownStack started)
+    NodeRuntime(NodeOptions options, ReverseOrderCloser started)
             throws StartException, IOException, PkiException, ConsoleException {
         NodeConfig config = options.node();
         DataDirectoryLock directory = DataDirectoryLock.acquire(config.data());
@@ -64,7 +64,7 @@ final class NodeRuntime {
         state = LocalNodeSettings.read(config.data());
         files = PkiDirectory.in(config.data());
         files.keepOnly(state.folders());
-        PortCheck.check(Capabilities.ports(config, state));
+        PortCheck.check(NodeSubsystems.ports(config, state));
 
         loops = loops();
         started.add("event loops", () -> shutDown(loops));
@@ -73,27 +73,27 @@ final class NodeRuntime {
         metrics.config().meterFilter(new MetricDescriptions());
         started.add("metrics", metrics::close);
         Logs.meter(metrics);
-        started.add("uncaught exceptions", new UncaughtExceptions(new TaskMonitor("threads", metrics)));
+        started.add("uncaught exceptions", new UncaughtExceptions(new BackgroundTaskHealth("threads", metrics)));
         // A timer task that throws raises an alarm. A periodic task is not scheduled again after an exception, so the
         // alarm stays until the node is restarted.
-        timers = new SystemTimers(loop, new TaskMonitor("timers", metrics)::failed);
+        timers = new SystemTimers(loop, new BackgroundTaskHealth("timers", metrics)::failed);
 
-        CommittedRecordDispatcher records =
-                new CommittedRecordDispatcher(config.data().resolve("store"));
+        CommittedStoreWriteDispatcher records =
+                new CommittedStoreWriteDispatcher(config.data().resolve("store"));
         started.add("store files", records::close);
         CompletionStage<ClusterNode> opening = ClusterNode.open(
-                options.cluster().settings(config), loops, loop, timers, new AtomixEngine(), metrics, records);
+                options.cluster().settings(config), loops, loop, timers, new AtomixLogFactory(), metrics, records);
         // Other threads are reading the Raft log, which takes a third of the startup time. Meanwhile this thread does
         // the work that does not need the cluster.
         pages = new PageFiles();
         TurnTls.load();
-        Capabilities.described(); // The result is unused; the call preloads the classes of all console commands.
+        NodeSubsystems.described(); // The result is unused; the call preloads the classes of all console commands.
         cluster = await(opening);
         started.add("cluster", () -> await(cluster.close()));
-        settings = new SharedSettings(cluster.tables());
+        settings = new ClusterWideSettingsStore(cluster.tables());
         store = new ReplicatedStore(records, cluster, timers, metrics).start();
         started.add("store", store);
-        database = new PostgresTier(store, cluster, timers, metrics);
+        database = new PostgresArchiveStorage(store, cluster, timers, metrics);
         started.add("PostgreSQL", database);
     }
 

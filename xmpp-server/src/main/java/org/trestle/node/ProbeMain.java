@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.diagnostics.outside.OutsideProbeCommand;
-import org.trestle.node.shell.Invocation;
+import org.trestle.node.shell.CommandLineInvocation;
 
 /** The entry point of {@code trestle probe outside}, which runs on a machine that has no node. */
 public final class ProbeMain {
@@ -38,9 +38,10 @@ public final class ProbeMain {
         // Register all console commands, although only the probe can run here. The probe's advice suggests other
         // commands, and the dispatcher must know them in order to add the prefix "trestle".
         List<ConsoleCommand<?>> commands =
-                new ArrayList<>(Capabilities.described().commands());
+                new ArrayList<>(NodeSubsystems.described().commands());
         ConsoleCommand<?> probe = OutsideProbeCommand.command();
         commands.replaceAll(command -> command.words().equals(probe.words()) ? probe : command);
-        return new CommandDispatcher(commands).run(new Invocation("trestle", typed), new Help.OutputOnlyTerminal(out));
+        return new CommandDispatcher(commands)
+                .run(new CommandLineInvocation("trestle", typed), new Help.OutputOnlyTerminal(out));
     }
 }

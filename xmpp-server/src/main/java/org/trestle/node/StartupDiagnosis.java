@@ -11,15 +11,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.console.DiagnosedFunction;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.DiagnosticFinding.Layer;
 import org.trestle.node.console.DurationText;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.diagnostics.doctor.DataDirectoryCheck;
 import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.pki.CertificateChecks;
-import org.trestle.node.pki.IdentitySource;
 import org.trestle.node.pki.PkiException;
+import org.trestle.node.pki.TlsIdentityProvider;
 import org.trestle.node.ports.PortCheck;
 import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.shell.ConsoleException;
@@ -27,10 +27,10 @@ import org.trestle.node.shell.ResponsivenessProbe;
 
 /** Diagnoses why a node is not running, from its configuration and data directory. Changes nothing. */
 final class StartupDiagnosis {
-    private static final EnumSet<DiagnosedFunction> ALL = EnumSet.allOf(DiagnosedFunction.class);
+    private static final EnumSet<HealthCheckCategory> ALL = EnumSet.allOf(HealthCheckCategory.class);
 
     private final NodeConfig config;
-    private final List<Finding> found = new ArrayList<>();
+    private final List<DiagnosticFinding> found = new ArrayList<>();
 
     private StartupDiagnosis(NodeConfig config) {
         this.config = config;
@@ -42,7 +42,7 @@ final class StartupDiagnosis {
      * @param start the command that starts the node
      * @param doctorCommand the command that repeats this diagnosis
      */
-    static List<Finding> findings(NodeConfig config, String start, String doctorCommand) {
+    static List<DiagnosticFinding> findings(NodeConfig config, String start, String doctorCommand) {
         StartupDiagnosis node = new StartupDiagnosis(config);
         node.found.addAll(HostResources.disk(config.data()).findings());
         if (!node.isInaccessible(doctorCommand)) {
@@ -50,7 +50,7 @@ final class StartupDiagnosis {
             node.checkPorts();
             node.checkCertificate();
         }
-        node.found.add(new Finding(
+        node.found.add(new DiagnosticFinding(
                 Layer.SERVICE,
                 ALL,
                 "no node is running in " + config.data() + node.lastWriteSuffix(),
@@ -59,17 +59,17 @@ final class StartupDiagnosis {
     }
 
     /** Returns the finding for an invalid configuration. */
-    static Finding invalidConfiguration(String message) {
+    static DiagnosticFinding invalidConfiguration(String message) {
         return finding(message, "correct the file; \"trestle run\" rejects it too");
     }
 
     /** Returns the finding for a node that runs, but does not answer. */
-    static Finding unresponsive(Path data) {
+    static DiagnosticFinding unresponsive(Path data) {
         return finding(ResponsivenessProbe.description(data), ResponsivenessProbe.remedy(data));
     }
 
-    private static Finding finding(String description, String remedy) {
-        return new Finding(Layer.MACHINE, ALL, description, remedy);
+    private static DiagnosticFinding finding(String description, String remedy) {
+        return new DiagnosticFinding(Layer.MACHINE, ALL, description, remedy);
     }
 
     /** Returns whether this user lacks access to the data directory, in which case no further diagnosis is possible. */
@@ -102,7 +102,7 @@ final class StartupDiagnosis {
 
     private void checkPorts() {
         try {
-            PortCheck.check(Capabilities.ports(config, LocalNodeSettings.read(config.data())));
+            PortCheck.check(NodeSubsystems.ports(config, LocalNodeSettings.read(config.data())));
         } catch (ConsoleException failure) {
             String[] parts = String.valueOf(failure.getMessage()).split(": ", 2);
             found.add(finding(parts[0], parts.length == 1 ? "choose another port" : parts[1]));
@@ -115,13 +115,13 @@ final class StartupDiagnosis {
 
     private void checkCertificate() {
         try {
-            ServerIdentity identity = IdentitySource.configured(config.tls(), Instant.now());
+            ServerIdentity identity = TlsIdentityProvider.configured(config.tls(), Instant.now());
             List<String> objections =
                     identity == null ? List.of() : CertificateChecks.problems(identity, config.domain(), Instant.now());
             if (identity != null && !objections.isEmpty()) {
-                found.add(new Finding(
+                found.add(new DiagnosticFinding(
                         Layer.CERTIFICATE,
-                        EnumSet.of(DiagnosedFunction.LOGINS, DiagnosedFunction.BRIDGES),
+                        EnumSet.of(HealthCheckCategory.LOGINS, HealthCheckCategory.BRIDGES),
                         "clients will reject the certificate " + identity.certificateFile() + ": "
                                 + String.join("; ", objections),
                         "configure another certificate in trestle.tls"));

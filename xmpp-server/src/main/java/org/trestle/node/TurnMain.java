@@ -28,16 +28,16 @@ import org.trestle.node.pki.CertificateSubject;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.Certificates;
 import org.trestle.node.pki.FileChangeDetector;
-import org.trestle.node.pki.IdentitySource;
 import org.trestle.node.pki.PkiException;
+import org.trestle.node.pki.TlsIdentityProvider;
 import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.turn.NodeRelay;
+import org.trestle.node.turn.EmbeddedTurnRelay;
+import org.trestle.node.turn.RelayAddressPlan;
 import org.trestle.node.turn.RelayAddressPlanner;
 import org.trestle.node.turn.RelayHeapLimit;
 import org.trestle.node.turn.RelayLauncher;
-import org.trestle.node.turn.RelayPlan;
 import org.trestle.node.turn.TurnConfig;
 import org.trestle.node.turn.TurnService;
 import org.trestle.turn.credentials.CredentialSnapshot;
@@ -112,8 +112,8 @@ public final class TurnMain {
     }
 
     private static void serve(NodeOptions config) throws ConsoleException, PkiException, InterruptedException {
-        RelayPlan plan = plan(config);
-        IdentitySource source = source(config, plan);
+        RelayAddressPlan plan = plan(config);
+        TlsIdentityProvider source = source(config, plan);
         SniKeyManager keys = new SniKeyManager(source.read(null));
         List<String> objections = config.turn().tls().key() == null
                 ? List.of()
@@ -125,7 +125,7 @@ public final class TurnMain {
                     String.join("; ", objections));
         }
         SighupHandler.install(() -> renew(source, keys));
-        NodeRelay relay = start(config, plan, keys);
+        EmbeddedTurnRelay relay = start(config, plan, keys);
         CountDownLatch stopped = new CountDownLatch(1);
         Runtime.getRuntime()
                 .addShutdownHook(new Thread(
@@ -151,7 +151,7 @@ public final class TurnMain {
     }
 
     /** Reloads the certificate files. If their new content is unusable, the old certificate stays in use. */
-    private static void renew(IdentitySource source, SniKeyManager keys) {
+    private static void renew(TlsIdentityProvider source, SniKeyManager keys) {
         ServerIdentity before = keys.own();
         ServerIdentity now = source.renew(null, before, null);
         if (!now.equals(before)) {
@@ -173,7 +173,7 @@ public final class TurnMain {
         }
     }
 
-    private static RelayPlan plan(NodeOptions config) throws ConsoleException {
+    private static RelayAddressPlan plan(NodeOptions config) throws ConsoleException {
         return RelayAddressPlanner.plan(
                 config.turn(),
                 LocalTurnSettings.AS_CONFIGURED,
@@ -182,7 +182,8 @@ public final class TurnMain {
                 arguments -> ListenAddresses.of(arguments).addresses());
     }
 
-    private static NodeRelay start(NodeOptions config, RelayPlan plan, SniKeyManager keys) throws ConsoleException {
+    private static EmbeddedTurnRelay start(NodeOptions config, RelayAddressPlan plan, SniKeyManager keys)
+            throws ConsoleException {
         TurnConfig turn = config.turn();
         RelayLauncher.check(plan, null);
         CredentialSnapshot users = CredentialSnapshot.of(turn.users());
@@ -191,9 +192,9 @@ public final class TurnMain {
             log.warn("no client can use this relay: trestle.turn.users and trestle.turn.keys are empty");
         }
         return Await.local(
-                NodeRelay.start(
+                EmbeddedTurnRelay.start(
                         plan,
-                        new NodeRelay.Dependencies(
+                        new EmbeddedTurnRelay.Dependencies(
                                 turn.realm() == null ? TurnService.REALM : turn.realm(),
                                 () -> credentials,
                                 AlternateServers.NONE,
@@ -209,10 +210,10 @@ public final class TurnMain {
      * Returns the source of the configured certificate, or else of a new self-signed certificate for the relay's
      * addresses.
      */
-    private static IdentitySource source(NodeOptions config, RelayPlan plan) throws PkiException {
+    private static TlsIdentityProvider source(NodeOptions config, RelayAddressPlan plan) throws PkiException {
         NodeConfig.Tls tls = config.turn().tls();
         ServerIdentity created = tls.key() == null ? selfSigned(plan) : null;
-        return new IdentitySource(new IdentitySource.Dependencies(
+        return new TlsIdentityProvider(new TlsIdentityProvider.Dependencies(
                 "the relay's",
                 "turn",
                 null,
@@ -222,7 +223,7 @@ public final class TurnMain {
                 Instant::now));
     }
 
-    private static ServerIdentity selfSigned(RelayPlan plan) {
+    private static ServerIdentity selfSigned(RelayAddressPlan plan) {
         Set<String> names = new LinkedHashSet<>();
         for (InetAddress address : plan.listen()) {
             names.add(address.getHostAddress());

@@ -3,7 +3,7 @@ package org.trestle.node;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 
 /**
  * Logs every uncaught exception in a thread or an executor task, and raises an alarm that stays until the node is
@@ -15,7 +15,7 @@ final class UncaughtExceptions implements AutoCloseable {
 
     private final Thread.@Nullable UncaughtExceptionHandler previous = Thread.getDefaultUncaughtExceptionHandler();
 
-    UncaughtExceptions(TaskMonitor monitor) {
+    UncaughtExceptions(BackgroundTaskHealth monitor) {
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
             LOG.error("internal error in thread {}", thread.getName(), failure);
             monitor.failed(failure);

@@ -5,4 +5,4 @@ package org.trestle.store;
  *
  * @param peer the normalized JID of the conversation partner, bare or full, by which queries can filter; may be empty
  */
-public record ArchiveEntry(ArchiveName archive, String peer) {}
+public record ArchiveEntry(ArchiveIdentifier archive, String peer) {}

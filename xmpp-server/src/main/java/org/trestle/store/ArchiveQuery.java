@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param counted whether to count the matching records even if that requires a scan of the archive's index
  */
 public record ArchiveQuery(
-        ArchiveName archive,
+        ArchiveIdentifier archive,
         @Nullable String peer,
         long start,
         long end,
@@ -45,7 +45,7 @@ public record ArchiveQuery(
     }
 
     /** Starts a query for the 50 oldest records of an archive. */
-    public static Builder of(ArchiveName archive) {
+    public static Builder of(ArchiveIdentifier archive) {
         return new Builder(archive);
     }
 
@@ -64,7 +64,7 @@ public record ArchiveQuery(
 
     /** Sets the components of a query by name. */
     public static final class Builder {
-        private final ArchiveName archive;
+        private final ArchiveIdentifier archive;
         private @Nullable String peer;
         private long start;
         private long end = Long.MAX_VALUE;
@@ -77,7 +77,7 @@ public record ArchiveQuery(
         private int max = 50;
         private boolean counted;
 
-        private Builder(ArchiveName archive) {
+        private Builder(ArchiveIdentifier archive) {
             this.archive = archive;
         }
 

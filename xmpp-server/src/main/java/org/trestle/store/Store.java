@@ -1,7 +1,7 @@
 package org.trestle.store;
 
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ListenerRegistration;
 
 /**
  * The cluster's disk-based store for message archives and key-value records. Thread-safe; no method blocks. Reads
@@ -23,8 +23,8 @@ public interface Store {
     CompletionStage<ArchivePage> query(ArchiveQuery query);
 
     /** Reads keyed records of one owner. */
-    CompletionStage<KeyedPage> read(KeyQuery query);
+    CompletionStage<KeyValueQueryResult> read(KeyValueQuery query);
 
     /** Registers a listener for the writes that this node applies from now on. */
-    Subscription listen(StoreListener listener);
+    ListenerRegistration listen(StoreListener listener);
 }

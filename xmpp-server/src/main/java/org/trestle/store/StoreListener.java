@@ -16,7 +16,7 @@ public interface StoreListener {
      *
      * @param index the log index of the entry, as in {@code Row.version()} and {@code Tables.Outcome.index()}
      */
-    void applied(long index, List<AppliedOperation> operations);
+    void applied(long index, List<CommittedStoreOperation> operations);
 
     /**
      * Called when this node has installed a Raft snapshot. The listener will never see the operations that the snapshot

@@ -34,13 +34,13 @@ public sealed interface StoreOperation {
      * Replaces the payload of a record, in all archives that share the record, for example with the tombstone of a
      * retracted message. Has no effect if the archive lacks the ID.
      */
-    record Replace(ArchiveName archive, String id, byte[] payload) implements StoreOperation {}
+    record Replace(ArchiveIdentifier archive, String id, byte[] payload) implements StoreOperation {}
 
     /** Removes one record from one archive. */
-    record Remove(ArchiveName archive, String id) implements StoreOperation {}
+    record Remove(ArchiveIdentifier archive, String id) implements StoreOperation {}
 
     /** Removes the records of an archive up to and including the position ({@code time}, {@code sequence}). */
-    record Trim(ArchiveName archive, long time, long sequence) implements StoreOperation {}
+    record Trim(ArchiveIdentifier archive, long time, long sequence) implements StoreOperation {}
 
     /** Removes the records of all archives that are older than {@code before}. */
     record Expire(long before) implements StoreOperation {}

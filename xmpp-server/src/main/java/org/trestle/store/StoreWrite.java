@@ -29,7 +29,7 @@ public interface StoreWrite {
      * <p>A conditional write is also checked against the owner's quota. Records in these pages that the write replaces
      * or deletes count as freed space.
      */
-    StoreWrite ifUnchanged(KeyedPage page);
+    StoreWrite ifUnchanged(KeyValueQueryResult page);
 
     /**
      * Adds this write's operations to a change. Several writes may be added to one change, but at most one of them may
@@ -58,16 +58,16 @@ public interface StoreWrite {
         return add(new StoreOperation.Import(entry, id, time, payload));
     }
 
-    default StoreWrite replace(ArchiveName archive, String id, byte[] payload) {
+    default StoreWrite replace(ArchiveIdentifier archive, String id, byte[] payload) {
         return add(new StoreOperation.Replace(archive, id, payload));
     }
 
-    default StoreWrite remove(ArchiveName archive, String id) {
+    default StoreWrite remove(ArchiveIdentifier archive, String id) {
         return add(new StoreOperation.Remove(archive, id));
     }
 
     /** Removes the records of an archive whose time is at most {@code time}; all of them for {@link Long#MAX_VALUE}. */
-    default StoreWrite trim(ArchiveName archive, long time) {
+    default StoreWrite trim(ArchiveIdentifier archive, long time) {
         return add(new StoreOperation.Trim(archive, time, Long.MAX_VALUE));
     }
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.edge.protocol.ControlCodec;
 import org.trestle.edge.protocol.ControlMessage;
-import org.trestle.edge.protocol.EdgeReport;
+import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.EnrollmentToken;
 import org.trestle.edge.protocol.TunnelIdentity;
 
@@ -122,7 +122,7 @@ final class EnrollmentTest {
             assertEquals(
                     List.of("it sent an invalid message", "it does not use the tunnel protocol"),
                     node.report().tunnelRefusals().stream()
-                            .map(EdgeReport.Activity::label)
+                            .map(EdgeStatusReport.Activity::label)
                             .toList());
         }
     }

@@ -15,7 +15,7 @@ import javax.net.ssl.SSLContext;
 import org.trestle.edge.protocol.ControlCodec;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.EdgePolicy;
-import org.trestle.edge.protocol.EdgeReport;
+import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.turn.credentials.CredentialSnapshot;
@@ -59,7 +59,7 @@ final class MockNode implements AutoCloseable {
     }
 
     /** Fails if the edge has sent anything else first, so it also verifies that no client was offered. */
-    EdgeReport report() throws IOException {
+    EdgeStatusReport report() throws IOException {
         send(new ControlMessage.StatusRequest(false));
         return assertInstanceOf(ControlMessage.Status.class, next()).report();
     }

@@ -43,7 +43,7 @@ public final class TestEdge implements AutoCloseable {
     private final Options options;
     private final EdgeDataDirectory directory;
     private EnrollmentToken token;
-    private @Nullable RunningEdge running;
+    private @Nullable EdgeProxyServer running;
 
     /** @param settings additional lines of the configuration, below {@code trestle} */
     public TestEdge(Path parent, String settings) throws Exception {
@@ -90,7 +90,7 @@ public final class TestEdge implements AutoCloseable {
     }
 
     public void start() throws Exception {
-        running = RunningEdge.start(
+        running = EdgeProxyServer.start(
                 EdgeConfig.read(options),
                 TurnOptions.read(options),
                 new CertificateValidator(ServerTls.Provider.AUTO, null));

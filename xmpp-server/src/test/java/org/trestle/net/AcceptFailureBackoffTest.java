@@ -25,7 +25,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 final class AcceptFailureBackoffTest {
-    private final EventCounters<Admission.Event> counters = new EventCounters<>(Admission.Event.class);
+    private final EnumMetricCounters<ListenerConnectionLimiter.Event> counters =
+            new EnumMetricCounters<>(ListenerConnectionLimiter.Event.class);
     private final EmbeddedChannel port = new EmbeddedChannel(new AcceptFailureBackoff(counters));
 
     private void fails() {
@@ -55,7 +56,7 @@ final class AcceptFailureBackoffTest {
         assertBackoff(AcceptFailureBackoff.MAX_BACKOFF);
         fails();
         assertBackoff(AcceptFailureBackoff.MAX_BACKOFF);
-        assertEquals(8, counters.total(Admission.Event.ACCEPT_FAILED));
+        assertEquals(8, counters.total(ListenerConnectionLimiter.Event.ACCEPT_FAILED));
         port.writeInbound("a connection");
         assertNotNull(port.readInbound());
         fails();

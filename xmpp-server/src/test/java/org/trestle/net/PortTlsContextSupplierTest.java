@@ -11,12 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.trestle.node.pki.IdentityFiles;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.PkiFile;
 import org.trestle.node.pki.TestCa;
 import org.trestle.node.pki.TestCa.CertificateSpec;
 import org.trestle.node.pki.TestCa.Issued;
+import org.trestle.node.pki.TlsIdentityFileReader;
 
 final class PortTlsContextSupplierTest {
     private final TestCa root = TestCa.root("Root");
@@ -57,7 +57,7 @@ final class PortTlsContextSupplierTest {
 
     private ServerIdentity identity(KeyPair key) throws Exception {
         Issued issued = root.issue(new CertificateSpec("CN=a", "example.com").with(key));
-        return IdentityFiles.read(
+        return TlsIdentityFileReader.read(
                 new PkiFile("a.key", issued.keyPem()),
                 new PkiFile("a.crt", PemText.write(issued.holder(), root.certificate())),
                 null,

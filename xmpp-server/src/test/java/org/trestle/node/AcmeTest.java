@@ -42,12 +42,12 @@ import org.trestle.net.SubjectAltNames;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.net.port.DetectionLimits;
+import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.acme.AcmeChallengeStore;
 import org.trestle.node.acme.AcmeConfig;
 import org.trestle.node.acme.AcmeConfig.ChallengeType;
-import org.trestle.node.acme.AcmeNames;
+import org.trestle.node.acme.AcmeDnsNameSelector;
 import org.trestle.node.acme.AcmeRenewer;
 import org.trestle.node.acme.AcmeServer;
 import org.trestle.node.acme.AcmeStore;
@@ -57,7 +57,7 @@ import org.trestle.node.pki.CertificateProblem;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.PkiException;
-import org.trestle.node.ports.PublicNames;
+import org.trestle.node.ports.NodePublicHostnameStore;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
@@ -118,7 +118,7 @@ final class AcmeTest {
                                 List.of(web, new TlsAlpnChallengeService(challenges)),
                                 "test",
                                 ProxyProtocol.none(),
-                                DetectionLimits.DEFAULT))
+                                ProtocolDetectionLimits.DEFAULT))
                 .toCompletableFuture()
                 .get(10, TimeUnit.SECONDS);
         open.add(port::close);
@@ -147,7 +147,7 @@ final class AcmeTest {
                 new AcmeRenewer.Dependencies(
                         config,
                         cluster,
-                        new AcmeNames(config, cluster, node.settings()),
+                        new AcmeDnsNameSelector(config, cluster, node.settings()),
                         rows,
                         new AcmeChallengeStore(node.cluster().tables(), this::now),
                         PREFLIGHT,
@@ -468,7 +468,7 @@ final class AcmeTest {
 
     @Test
     void ordersThePublicNameOfANode() throws Exception {
-        new PublicNames(node.cluster()).publish("xmpp.example.org", new FrozenTimers());
+        new NodePublicHostnameStore(node.cluster()).publish("xmpp.example.org", new FrozenTimers());
         check(startAcme(ChallengeType.AUTO));
         assertTrue(issuedNames().contains("xmpp.example.org"), issuedNames()::toString);
     }

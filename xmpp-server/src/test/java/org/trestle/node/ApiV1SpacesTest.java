@@ -24,14 +24,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
-import org.trestle.node.spaces.SpaceServices;
+import org.trestle.node.spaces.MeetingSpaceAndCallStores;
 import org.trestle.node.turn.external.ExternalTurnServerStore;
 import org.trestle.node.web.TestHttpServer;
 import org.trestle.node.web.api.WebCommandExecutor;
 import org.trestle.node.web.login.TestAdminAccounts;
 import org.trestle.node.web.v1.ApiV1Route;
+import org.trestle.xmpp.feature.calls.live.AvailableCallBridge;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
-import org.trestle.xmpp.feature.calls.live.SpaceHostingBridge;
 import org.xml.sax.InputSource;
 
 /** Tests {@code coSpaces}, {@code calls} and {@code webBridges}, and the error format of {@code /api/v1}. */
@@ -43,7 +43,7 @@ final class ApiV1SpacesTest {
 
     private final WebCommandExecutor executor = new WebCommandExecutor(2);
     private FakeNode node;
-    private SpaceServices services;
+    private MeetingSpaceAndCallStores services;
     private TestAdminAccounts accounts;
     private TestHttpServer server;
     private String credentials = "admin:secret";
@@ -51,7 +51,7 @@ final class ApiV1SpacesTest {
     @BeforeEach
     void open(@TempDir Path data) throws Exception {
         node = new FakeNode(data);
-        services = SpaceServices.of(
+        services = MeetingSpaceAndCallStores.of(
                 node.cluster(), () -> Instant.EPOCH, new SecureRandom(), () -> "https://xmpp1.example.com:8443");
         accounts = new TestAdminAccounts();
         ApiV1Route.Parts parts = new ApiV1Route.Parts(
@@ -112,7 +112,7 @@ final class ApiV1SpacesTest {
 
     private void connectBridge() {
         node.connected("cb1.example.com");
-        services.calls().hosts().register(new SpaceHostingBridge("cb1.example.com", "1", "node", "mesh", 6));
+        services.calls().hosts().register(new AvailableCallBridge("cb1.example.com", "1", "node", "mesh", 6));
     }
 
     @Test

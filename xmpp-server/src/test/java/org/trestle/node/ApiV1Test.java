@@ -24,15 +24,15 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
 import org.trestle.node.turn.LoopbackRelay;
+import org.trestle.node.turn.external.AdvertisedTurnServers;
 import org.trestle.node.turn.external.ExternalTurnServerStore;
-import org.trestle.node.turn.external.OfferedRelays;
 import org.trestle.node.web.TestHttpServer;
 import org.trestle.node.web.api.WebCommandExecutor;
 import org.trestle.node.web.login.TestAdminAccounts;
 import org.trestle.node.web.v1.ApiV1Route;
-import org.trestle.xmpp.feature.ExternalServices;
-import org.trestle.xmpp.feature.ExternalServices.Login;
-import org.trestle.xmpp.feature.ExternalServices.Service;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Login;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Service;
 import org.w3c.dom.Element;
 import org.w3c.dom.NodeList;
 
@@ -237,14 +237,14 @@ final class ApiV1Test {
 
     @Test
     void externalServersAreOfferedBesideOwnRelays() throws Exception {
-        ExternalServices offered = new OfferedRelays(new OwnRelay(), relays, () -> NOW);
+        ExtDiscoServiceProvider offered = new AdvertisedTurnServers(new OwnRelay(), relays, () -> NOW);
         List<Runnable> notifications = new ArrayList<>();
         offered.onChange(() -> notifications.add(null));
         create("serverAddress=10.0.0.1&clientAddress=turn.example.com&username=u&password=p");
         create("serverAddress=10.0.0.2&type=cms&useShortTermCredentials=true&sharedSecret=a+long+shared+secret");
         create("serverAddress=10.0.0.3"); // unusable without credentials
         assertEquals(3, notifications.size());
-        ExternalServices.Logins logins = offered.logins("alice@example.com");
+        ExtDiscoServiceProvider.Logins logins = offered.logins("alice@example.com");
         assertEquals(
                 "192.0.2.1:3478/udp ours, 10.0.0.2:3478/tcp 1795318200:alice@example.com, "
                         + "10.0.0.2:3478/udp 1795318200:alice@example.com, turn.example.com:3478/udp u, "
@@ -260,7 +260,7 @@ final class ApiV1Test {
     }
 
     /** The cluster's own relay. */
-    private static final class OwnRelay implements ExternalServices {
+    private static final class OwnRelay implements ExtDiscoServiceProvider {
         @Override
         public List<Service> services() {
             return List.of(new Service("turn", "udp", "192.0.2.1", 3478));
@@ -272,7 +272,7 @@ final class ApiV1Test {
         }
 
         @Override
-        public org.trestle.cluster.api.Subscription onChange(Runnable changed) {
+        public org.trestle.cluster.api.ListenerRegistration onChange(Runnable changed) {
             return () -> {};
         }
     }

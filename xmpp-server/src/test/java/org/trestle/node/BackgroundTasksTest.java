@@ -10,10 +10,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.sim.SimTimers;
 import org.trestle.node.diagnostics.alarms.Alarm;
-import org.trestle.node.diagnostics.alarms.TaskAlarms;
+import org.trestle.node.diagnostics.alarms.BackgroundTaskAlarms;
 import org.trestle.node.diagnostics.journal.Journal;
 import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.settings.LocalNodeSettingsManager;
@@ -24,12 +24,13 @@ final class BackgroundTasksTest {
     private final MeterRegistry registry = new SimpleMeterRegistry();
 
     private List<String> failing() {
-        return new TaskAlarms("node", registry).now().stream().map(Alarm::about).toList();
+        return new BackgroundTaskAlarms("node", registry)
+                .now().stream().map(Alarm::about).toList();
     }
 
     @Test
     void uncaughtException() throws Exception {
-        UncaughtExceptions handler = new UncaughtExceptions(new TaskMonitor("threads", registry));
+        UncaughtExceptions handler = new UncaughtExceptions(new BackgroundTaskHealth("threads", registry));
         try (handler) {
             Thread thread = new Thread(() -> {
                 throw new IllegalStateException("expected by this test");

@@ -34,7 +34,6 @@ import org.trestle.node.config.NodeConfig;
 import org.trestle.node.pki.CertificateProblem;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.DomainCertificateRenewer;
-import org.trestle.node.pki.IdentitySource;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.PkiDirectory.Role;
 import org.trestle.node.pki.PkiException;
@@ -42,10 +41,11 @@ import org.trestle.node.pki.PkiFile;
 import org.trestle.node.pki.TestCa;
 import org.trestle.node.pki.TestCa.CertificateSpec;
 import org.trestle.node.pki.TestCa.Issued;
+import org.trestle.node.pki.TlsIdentityProvider;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.LocalNodeSettings;
+import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.Terminal;
 
 /** Tests installing CA-issued certificates from an operator's directories. */
@@ -136,7 +136,7 @@ final class CertificateFilesTest {
     void readsRenewalFromSourceFiles() throws Exception {
         live("a", "example.com");
         succeeds("xmpp certs a/privkey.pem a/fullchain.pem root.crt");
-        IdentitySource source = new IdentitySource(new IdentitySource.Dependencies(
+        TlsIdentityProvider source = new TlsIdentityProvider(new TlsIdentityProvider.Dependencies(
                 "the node's",
                 "",
                 node.files(),
@@ -396,7 +396,8 @@ final class CertificateFilesTest {
 
     private int run(String line) throws IOException {
         List<String> words = List.of(line.split(" "));
-        return node.commands().run(new Invocation(words.get(0), words.subList(1, words.size())), new Operator());
+        return node.commands()
+                .run(new CommandLineInvocation(words.get(0), words.subList(1, words.size())), new Operator());
     }
 
     /** A terminal whose working directory is the test folder, and which cannot prompt. */

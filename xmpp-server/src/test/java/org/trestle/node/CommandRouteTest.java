@@ -26,7 +26,7 @@ import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.RecordingTerminal;
 import org.trestle.node.console.Usage;
-import org.trestle.node.shell.Invocation;
+import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.node.web.JsonTree;
 import org.trestle.node.web.TestHttpServer;
 import org.trestle.node.web.api.CommandRoute;
@@ -107,7 +107,7 @@ final class CommandRouteTest {
             String program = words.remove(0);
             words.add("--json");
             RecordingTerminal console = new RecordingTerminal();
-            node.commands().run(new Invocation(program, words), console);
+            node.commands().run(new CommandLineInvocation(program, words), console);
             String shown = console.shown().substring(console.shown().indexOf('{'));
             assertEquals(shown, get(verb.words().replace(' ', '/')).body(), verb.words());
             asked++;

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.auth.fast.ClientTokens;
 import org.trestle.auth.fast.FastToken;
+import org.trestle.auth.fast.FastTokenSlots;
 import org.trestle.auth.fast.HashedTokenMechanism;
 import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.scram.Credentials;
@@ -40,8 +40,8 @@ import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.ldap.TestLdapServer;
 import org.trestle.node.shell.AtomicFileOutputStream;
+import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.Terminal;
 
 /**
@@ -97,7 +97,7 @@ final class DialoguesTest {
     }
 
     private static @Nullable ConsoleCommand<?> command(CommandDispatcher commands, String line) {
-        Invocation typed = invocation(line);
+        CommandLineInvocation typed = invocation(line);
         List<String> words = new ArrayList<>(typed.arguments());
         if (!typed.program().equals("trestle")) {
             words.add(0, typed.program());
@@ -184,7 +184,8 @@ final class DialoguesTest {
                         .tokens()
                         .write(
                                 "bob@example.com",
-                                new ClientTokens("5f1c09a2b7e4", "Conversations on Pixel", null, token, Change.ABSENT));
+                                new FastTokenSlots(
+                                        "5f1c09a2b7e4", "Conversations on Pixel", null, token, Change.ABSENT));
                 node.cluster().directory().bind("bob@example.com", "Conversations/5f1c09a2b7e4", "phone", new byte[0]);
             }
             case "alice is in an LDAP directory" -> {
@@ -259,7 +260,7 @@ final class DialoguesTest {
     }
 
     /** Parses a command line. Spaces separate words, except inside double quotes. */
-    private static Invocation invocation(String line) {
+    private static CommandLineInvocation invocation(String line) {
         List<String> words = new ArrayList<>();
         StringBuilder word = new StringBuilder();
         boolean quoted = false;
@@ -273,7 +274,7 @@ final class DialoguesTest {
                 word.setLength(0);
             }
         }
-        return new Invocation(words.get(0), words.subList(1, words.size()));
+        return new CommandLineInvocation(words.get(0), words.subList(1, words.size()));
     }
 
     /** A terminal that records output and answers prompts from the dialogue. */

@@ -22,18 +22,18 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.DiagnosticFinding.Layer;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.RecordingTerminal;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.BridgeAlarms;
 import org.trestle.node.diagnostics.alarms.RelayAlarms;
 import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.dns.FakeZones;
+import org.trestle.node.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.node.sessions.LoginJournal;
-import org.trestle.node.sessions.ResolvedRefusalTracker;
-import org.trestle.node.shell.Invocation;
+import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.probe.ProbeTarget;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
@@ -90,7 +90,10 @@ final class DoctorTest {
 
     private String runDoctor(int exit) throws Exception {
         RecordingTerminal terminal = new RecordingTerminal();
-        assertEquals(exit, node.commands().run(new Invocation("xmpp", List.of("doctor")), terminal), terminal::shown);
+        assertEquals(
+                exit,
+                node.commands().run(new CommandLineInvocation("xmpp", List.of("doctor")), terminal),
+                terminal::shown);
         return terminal.shown();
     }
 
@@ -210,7 +213,7 @@ final class DoctorTest {
                         verdict.label(),
                         verdict.description());
         LocalDirectory directory = new LocalDirectory();
-        ResolvedRefusalTracker settled = new ResolvedRefusalTracker(bridges, directory, () -> NOW);
+        BridgeLoginRecoveryTracker settled = new BridgeLoginRecoveryTracker(bridges, directory, () -> NOW);
         node.localAlarms.addAll(new BridgeAlarms(
                         bridges, () -> List.of("example.com"), directory, journal::refusals, settled, () -> NOW)
                 .now());
@@ -336,8 +339,8 @@ final class DoctorTest {
 
     @Test
     void clockSkewExplainsRefusedCredentials() throws Exception {
-        node.hostFindings.add(new Finding(
-                Layer.MACHINE, Set.of(), "the clock of xmpp3 is off", "set it", Set.of(DiagnosedFunction.MEDIA)));
+        node.hostFindings.add(new DiagnosticFinding(
+                Layer.MACHINE, Set.of(), "the clock of xmpp3 is off", "set it", Set.of(HealthCheckCategory.MEDIA)));
         assertCause("the clock of xmpp3 is off");
         node.turn.verdict = new RelayProbeResult(Outcome.REFUSED, "relay xmpp3 answered 401", -1, 401);
         assertCause("the clock of xmpp3 is off", MEDIA);
@@ -385,7 +388,7 @@ final class DoctorTest {
     void anAddressOfIpv6IsLookedUp() throws Exception {
         node.zones.server("10.61.7.53", "xmpp1.example.com. 300 IN AAAA 2001:db8:1:2:3:4:5:6");
         RecordingTerminal terminal = new RecordingTerminal();
-        node.commands().run(new Invocation("dns", List.of("lookup", "aaaa", "xmpp1.example.com")), terminal);
+        node.commands().run(new CommandLineInvocation("dns", List.of("lookup", "aaaa", "xmpp1.example.com")), terminal);
         assertTrue(terminal.shown().contains("2001:db8:1:2:3:4:5:6"), terminal::shown);
     }
 }

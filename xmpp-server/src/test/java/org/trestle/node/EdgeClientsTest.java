@@ -27,10 +27,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.edge.TestEdge;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.node.EdgeFixture.Relay;
-import org.trestle.node.diagnostics.outside.JoinPageHostCheck;
+import org.trestle.node.diagnostics.outside.CallJoinPageHostCheck;
 import org.trestle.node.diagnostics.outside.OutsideCheck;
 import org.trestle.node.diagnostics.outside.OutsideReport;
-import org.trestle.node.diagnostics.outside.ProbeTicket;
+import org.trestle.node.diagnostics.outside.ProbeTargetsAndCredentials;
 import org.trestle.node.diagnostics.outside.RelayPathChecks;
 import org.trestle.turn.probe.AllocationProbe;
 import org.trestle.turn.probe.ProbeLogin;
@@ -172,16 +172,16 @@ final class EdgeClientsTest {
 
     @Test
     void theOutsideProbeGetsTheEdgesEndpointsAndItsResultsReachTheDoctor() throws Exception {
-        ProbeTicket ticket = ProbeTicket.decode(
+        ProbeTargetsAndCredentials ticket = ProbeTargetsAndCredentials.decode(
                 node.run("probe ticket").replaceFirst("(?s).* (?=ticket-)", "").strip());
-        ProbeTicket.RelayEndpoints relay = ticket.relays().get(0);
+        ProbeTargetsAndCredentials.RelayEndpoints relay = ticket.relays().get(0);
 
         assertEquals(List.of(PUBLISHED + ":" + TestEdge.HTTPS), ticket.joinNames());
         assertEquals(List.of(), ticket.domains(), "the inner domain needs no public records");
         assertEquals(PUBLIC, relay.host());
         assertTrue(allocate(edge.outside(TestEdge.TURN), Protocol.TCP, Objects.requireNonNull(relay.login()))
                 .allocated());
-        assertContains(ticket.nodes().get(0).identity(), get(JoinPageHostCheck.IDENTITY_PATH, ""));
+        assertContains(ticket.nodes().get(0).identity(), get(CallJoinPageHostCheck.IDENTITY_PATH, ""));
 
         report(RelayPathChecks.roundTrips(PUBLIC, relay.range(), 2, List.of(19500, 19501)));
         assertContains(

@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.trestle.edge.TestEdge;
+import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.Terminal;
 import org.trestle.turn.probe.ProbeLogin;
 import org.trestle.xmpp.stream.WireClient;
@@ -78,7 +78,7 @@ final class EdgeFixture implements AutoCloseable {
     }
 
     private int execute(String command, Terminal terminal) throws IOException {
-        return node.commands().run(new Invocation("trestle", List.of(command.split(" ", -1))), terminal);
+        return node.commands().run(new CommandLineInvocation("trestle", List.of(command.split(" ", -1))), terminal);
     }
 
     void add(String name, TestEdge edge) throws Exception {

@@ -11,32 +11,32 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
-import org.trestle.edge.protocol.EdgeReport;
-import org.trestle.edge.protocol.EdgeReport.Activity;
+import org.trestle.edge.protocol.EdgeStatusReport;
+import org.trestle.edge.protocol.EdgeStatusReport.Activity;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.SniKeyManager;
 import org.trestle.node.edge.EdgeRecord;
 import org.trestle.node.edge.EdgeStore;
 import org.trestle.node.edge.admin.AllEdgesStatus;
-import org.trestle.node.edge.admin.EdgeCapability;
+import org.trestle.node.edge.admin.EdgeAdminOperations;
 import org.trestle.node.edge.admin.EdgeCommands;
-import org.trestle.node.edge.admin.EdgeControl;
 import org.trestle.node.edge.admin.EdgeDiagnostics;
-import org.trestle.node.edge.admin.EdgeOverview;
-import org.trestle.node.edge.admin.EdgeOverview.Tunnel;
+import org.trestle.node.edge.admin.EdgeProxySubsystem;
+import org.trestle.node.edge.admin.EdgeStatusSnapshot;
+import org.trestle.node.edge.admin.EdgeStatusSnapshot.Tunnel;
 import org.trestle.node.edge.link.LinkFailure;
 import org.trestle.node.edge.link.LinkState;
-import org.trestle.node.edge.serve.PublishedCertificates;
+import org.trestle.node.edge.serve.PublicHostCertificateSelector;
 import org.trestle.node.pki.CertificateSubject;
 import org.trestle.node.pki.Certificates;
-import org.trestle.node.pki.IdentityLoader;
+import org.trestle.node.pki.TlsIdentityArgumentLoader;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.turn.RelayNameFinder;
+import org.trestle.node.turn.RelayTlsHostnameFinder;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.probe.AllocationProbe;
 
 /** Edges that accept every token. The one named {@code dmz2} is unreachable once it is enrolled. */
-final class FakeEdges implements EdgeControl {
+final class FakeEdges implements EdgeAdminOperations {
     private static final Instant NOW = Instant.parse("2026-11-21T15:30:00Z");
     private static final AdvertisedEdgeConfig PROFILE = new AdvertisedEdgeConfig(
             new InetSocketAddress("203.0.113.5", 0).getAddress(),
@@ -57,19 +57,19 @@ final class FakeEdges implements EdgeControl {
         this.store = store;
     }
 
-    static EdgeCapability capability(Cluster cluster, IdentityLoader identities) {
+    static EdgeProxySubsystem subsystem(Cluster cluster, TlsIdentityArgumentLoader identities) {
         EdgeStore store = new EdgeStore(cluster.tables());
         Certificates.KeyAndCertificate own =
                 Certificates.selfSigned(CertificateSubject.of(List.of("example.com")), NOW, new SecureRandom());
         SniKeyManager keys = new SniKeyManager(
                 new ServerIdentity(own.key(), List.of(own.certificate()), "self.key", "self.crt", null));
-        EdgeControl control = new FakeEdges(store);
-        PublishedCertificates certificates = new PublishedCertificates(store, keys, () -> NOW);
+        EdgeAdminOperations control = new FakeEdges(store);
+        PublicHostCertificateSelector certificates = new PublicHostCertificateSelector(store, keys, () -> NOW);
         Supplier<List<String>> domains = () -> List.of("example.com");
-        RelayNameFinder.Resolver resolver = name -> {
+        RelayTlsHostnameFinder.Resolver resolver = name -> {
             throw new UnknownHostException(name);
         };
-        return new EdgeCapability(
+        return new EdgeProxySubsystem(
                 new EdgeCommands.Parts(
                         cluster,
                         store,
@@ -120,34 +120,34 @@ final class FakeEdges implements EdgeControl {
                 List.of());
     }
 
-    private static EdgeOverview up(EdgeRecord edge) {
+    private static EdgeStatusSnapshot up(EdgeRecord edge) {
         Duration age = Duration.ofMinutes(7);
         Duration roundTrip = Duration.ofNanos(400_000);
-        EdgeReport report = new EdgeReport(
+        EdgeStatusReport report = new EdgeStatusReport(
                 List.of(new Activity("https", "198.51.100.7", 12, 4000)),
                 List.of(new Activity("www.example.net", "198.51.100.9", 1, 7_200_000)),
                 List.of(),
                 Map.of("forwarded", 12L),
-                new EdgeReport.RelayState(
+                new EdgeStatusReport.RelayState(
                         true,
                         new TreeMap<>(Map.of("udp", 3L, "tls", 1L)),
                         5000,
                         4000,
                         List.of(1),
-                        List.of(new Activity(EdgeReport.RelayState.UDP_CLIENTS, "198.51.100.7", 3, 9000)),
+                        List.of(new Activity(EdgeStatusReport.RelayState.UDP_CLIENTS, "198.51.100.7", 3, 9000)),
                         "",
                         List.of()),
                 List.of());
-        return new EdgeOverview(
+        return new EdgeStatusSnapshot(
                 new LinkState(edge, true, age, PROFILE, null, roundTrip, Duration.ZERO, true, 2),
                 List.of(new Tunnel("xmpp1", true, true, age, roundTrip, 2, null)),
                 report);
     }
 
-    private static EdgeOverview down(EdgeRecord edge) {
+    private static EdgeStatusSnapshot down(EdgeRecord edge) {
         Duration age = Duration.ofSeconds(40);
         LinkFailure failure = new LinkFailure(LinkFailure.Kind.TIMED_OUT, "timed out: the connection is not answered");
-        return new EdgeOverview(
+        return new EdgeStatusSnapshot(
                 new LinkState(edge, false, age, null, failure, Duration.ZERO, Duration.ZERO, false, 0),
                 List.of(new Tunnel("xmpp1", false, true, age, Duration.ZERO, 0, failure)),
                 null);

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import org.trestle.xmpp.federation.FederationControl;
+import org.trestle.xmpp.federation.FederationAdminOperations;
 import org.trestle.xmpp.federation.FederationStatus;
 import org.trestle.xmpp.federation.connect.ConnectionStepResult;
 import org.trestle.xmpp.federation.connect.ConnectionStepResult.Kind;
@@ -15,7 +15,7 @@ import org.trestle.xmpp.federation.link.LinkStatus;
 import org.trestle.xmpp.federation.policy.DomainPair;
 
 /** The federation service of a {@link FakeNode}. It reaches example.org, and finds an expired certificate everywhere else. */
-final class FakeFederation implements FederationControl {
+final class FakeFederation implements FederationAdminOperations {
     private static final ConnectionStepResult EXPIRED =
             ConnectionStepResult.failed(Kind.CERTIFICATE, "the certificate expired at 2026-01-01T00:00:00Z");
 

@@ -16,7 +16,7 @@ import org.trestle.node.upload.UploadService;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadStore;
 import org.trestle.store.blob.DiskBlobStore;
-import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** The commands for file transfer of a {@link FakeNode}. A directory takes the place of every bucket. */
 final class FakeFileTransfer {
@@ -40,7 +40,7 @@ final class FakeFileTransfer {
     static SocksCommands socks(Cluster cluster) {
         return new SocksCommands(new SocksProxy(
                 upgraded(cluster),
-                outside -> new FileServices.StreamHost("xmpp1.example.com", 8443),
+                outside -> new FileTransferEndpoints.StreamHost("xmpp1.example.com", 8443),
                 new FrozenTimers(),
                 new SimpleMeterRegistry()));
     }

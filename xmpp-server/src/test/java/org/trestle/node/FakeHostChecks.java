@@ -2,18 +2,18 @@ package org.trestle.node;
 
 import java.util.List;
 import java.util.function.Supplier;
-import org.trestle.node.console.Capability;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.Subsystem;
 
 /** Supplies the findings about the host. */
-record FakeHostChecks(Supplier<List<Finding>> supplier) implements Capability {
+record FakeHostChecks(Supplier<List<DiagnosticFinding>> supplier) implements Subsystem {
     @Override
     public String name() {
         return "machine";
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<DiagnosticFinding> findings() {
         return supplier.get();
     }
 }

@@ -22,13 +22,13 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
-import org.trestle.auth.accounts.SshAccess;
+import org.trestle.auth.accounts.SshAccessStore;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
@@ -37,22 +37,22 @@ import org.trestle.net.ServerTls;
 import org.trestle.node.acme.FakeAcme;
 import org.trestle.node.backup.BackupCommands;
 import org.trestle.node.backup.BackupCreator;
-import org.trestle.node.backup.NodeFiles;
+import org.trestle.node.backup.NodeSettingsAndKeyFiles;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
 import org.trestle.node.diagnostics.alarms.AlarmTracker;
 import org.trestle.node.diagnostics.alarms.ClusterAlarms;
-import org.trestle.node.diagnostics.alarms.MemberStartCommands;
+import org.trestle.node.diagnostics.alarms.MemberStartCommandCache;
 import org.trestle.node.diagnostics.alarms.notify.FakeAlarmNotifier;
 import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.diagnostics.journal.FakeJournal;
 import org.trestle.node.diagnostics.monitoring.ActivityMonitor;
-import org.trestle.node.diagnostics.monitoring.BridgeLocations;
+import org.trestle.node.diagnostics.monitoring.CallBridgeNodeLocator;
 import org.trestle.node.diagnostics.monitoring.FakeActivityMonitor;
 import org.trestle.node.diagnostics.probe.BridgeProbe;
 import org.trestle.node.diagnostics.probe.FakeProbe;
@@ -64,39 +64,39 @@ import org.trestle.node.diagnostics.support.SupportCommands;
 import org.trestle.node.dns.DnsCommands;
 import org.trestle.node.dns.FakeZones;
 import org.trestle.node.drain.NodeDrain;
-import org.trestle.node.federation.FederationCapability;
+import org.trestle.node.federation.FederationSubsystem;
 import org.trestle.node.ldap.LdapService;
 import org.trestle.node.migration.MigrationDependencies;
 import org.trestle.node.pki.CertificateValidator;
-import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiFileResolver;
+import org.trestle.node.pki.TlsIdentityArgumentLoader;
 import org.trestle.node.pki.usage.FakeCertificateUses;
 import org.trestle.node.pubsub.PubSubCommands;
+import org.trestle.node.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.node.sessions.ClusterQuery;
-import org.trestle.node.sessions.DirectorySessionLister;
 import org.trestle.node.sessions.FakeNodeRpc;
 import org.trestle.node.sessions.LoginJournal;
-import org.trestle.node.sessions.ResolvedRefusalTracker;
 import org.trestle.node.sessions.SessionQuery;
+import org.trestle.node.sessions.UnresponsiveNodeSessionLister;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.settings.LocalNodeSettingsManager;
-import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.spaces.BridgeConfigWriter;
 import org.trestle.node.spaces.BridgeSetupCommands;
-import org.trestle.node.spaces.SpaceServices;
+import org.trestle.node.spaces.MeetingSpaceAndCallStores;
 import org.trestle.node.ssh.SshCommands;
 import org.trestle.node.ssh.SshConfig;
-import org.trestle.node.ssh.SshPortState;
+import org.trestle.node.ssh.SshListenerStatus;
 import org.trestle.node.store.PostgresCommands;
 import org.trestle.node.syslog.FakeLog;
 import org.trestle.node.syslog.SyslogCommands;
 import org.trestle.node.turn.RelayRefusalCollector;
+import org.trestle.node.turn.ReplicatedTurnCredentialStore;
+import org.trestle.node.turn.TurnAdminOperations;
 import org.trestle.node.turn.TurnConfig;
-import org.trestle.node.turn.TurnControl;
-import org.trestle.node.turn.TurnTables;
 import org.trestle.node.turn.external.ExternalTurnServerStore;
-import org.trestle.node.xmpp.XmppControl;
+import org.trestle.node.xmpp.XmppAdminOperations;
 import org.trestle.store.postgres.FakePostgresControl;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
@@ -112,7 +112,7 @@ import org.trestle.xmpp.server.RedirectTargets;
  * An in-process node with real tables, accounts and call bridges. Membership is faked and only reports what was
  * requested.
  */
-final class FakeNode extends FakeMembership implements XmppControl {
+final class FakeNode extends FakeMembership implements XmppAdminOperations {
 
     private final SecureRandom random = new CountingRandom();
     private final CallBridges callBridges = new ReplicatedCallBridgeStore(tables, random);
@@ -120,11 +120,11 @@ final class FakeNode extends FakeMembership implements XmppControl {
             tables,
             new KeyDerivation(random, 1, 16),
             InstantSource.system(),
-            ServedDomains.only(new SharedSettings(tables)::domainNames));
+            ServedDomains.only(new ClusterWideSettingsStore(tables)::domainNames));
     private final OperatorAccountStore operators = new OperatorAccountStore(tables, new KeyDerivation(random, 1, 16));
     private final Path data;
     private final PkiDirectory files;
-    private final Directory directory = new LocalDirectory();
+    private final ClusterSessionDirectory directory = new LocalDirectory();
     private final FakeNodeRpc second = new FakeNodeRpc(Map.of());
     private final Map<NodeId, FakeNodeRpc> others = new HashMap<>(Map.of(SECOND, second));
     private final FakeNodeRpc questions = new FakeNodeRpc(others);
@@ -144,10 +144,10 @@ final class FakeNode extends FakeMembership implements XmppControl {
     /** The alarms of the second node. */
     final List<Alarm> remoteAlarms = new ArrayList<>();
 
-    final List<Finding> hostFindings = new ArrayList<>();
+    final List<DiagnosticFinding> hostFindings = new ArrayList<>();
     final AlarmTracker alarms = new AlarmTracker(
             List.of(
-                    new ClusterAlarms(cluster(), new MemberStartCommands(cluster(), "systemctl start trestle")),
+                    new ClusterAlarms(cluster(), new MemberStartCommandCache(cluster(), "systemctl start trestle")),
                     () -> localAlarms),
             new FrozenTimers());
     private final ActivityMonitor watch;
@@ -160,13 +160,13 @@ final class FakeNode extends FakeMembership implements XmppControl {
     /** The ports that no node can reach, with the error for each. */
     final Map<Integer, String> blockedPorts = new HashMap<>();
 
-    private final NodeFiles nodeFiles;
+    private final NodeSettingsAndKeyFiles nodeFiles;
     private final BackupCreator snapshots;
     private final SupportCommands.Dependencies support;
     private final SyslogCommands syslog;
     private final LocalNodeSettingsManager changes;
     private LocalNodeSettings state = LocalNodeSettings.NEW;
-    final FakeTurn turn = new FakeTurn(new TurnTables(tables, random), this);
+    final FakeTurn turn = new FakeTurn(new ReplicatedTurnCredentialStore(tables, random), this);
     private @Nullable String drainedTo;
     private DrainProgress remaining = new DrainProgress(3, 2, null, false);
 
@@ -193,7 +193,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
         ports = ports(questions);
         new FakeReachability(clusterOf(second), config(data), settings()::domainNames);
         outside = new FakeReachability(cluster(), config(data), settings()::domainNames);
-        nodeFiles = new NodeFiles(config(data), new NodeConfig.Tls(null, null, null), files);
+        nodeFiles = new NodeSettingsAndKeyFiles(config(data), new NodeConfig.Tls(null, null, null), files);
         snapshots(second);
         snapshots = snapshots(questions);
         new AlarmCollector(new AlarmTracker(List.of(() -> remoteAlarms), new FrozenTimers()), clusterOf(second));
@@ -230,7 +230,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
 
     private ActivityMonitor watch(NodeRpc node) {
         Cluster cluster = clusterOf(node);
-        return FakeActivityMonitor.of(cluster, new BridgeLocations(cluster, callBridges, settings()));
+        return FakeActivityMonitor.of(cluster, new CallBridgeNodeLocator(cluster, callBridges, settings()));
     }
 
     private DnsCommands.Dependencies dns(NodeRpc node) {
@@ -245,7 +245,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
                         settings(),
                         callBridges,
                         new LoginJournal(Runnable::run, System::currentTimeMillis),
-                        new ResolvedRefusalTracker(callBridges, directory, Instant::now),
+                        new BridgeLoginRecoveryTracker(callBridges, directory, Instant::now),
                         zones.resolver(() -> changes.current().dns()),
                         new ClusterQuery(cluster),
                         Runnable::run),
@@ -318,7 +318,8 @@ final class FakeNode extends FakeMembership implements XmppControl {
             journal.refused(peer, "eve@example.com", "no-account", "there is no such account");
         }
         List<ConnectedPeerInfo> all = online.toList();
-        DirectorySessionLister entries = new DirectorySessionLister(directory, accounts, callBridges, settings());
+        UnresponsiveNodeSessionLister entries =
+                new UnresponsiveNodeSessionLister(directory, accounts, callBridges, settings());
         return new SessionQuery(clusterOf(node), entries, all::stream, journal, Runnable::run);
     }
 
@@ -326,17 +327,17 @@ final class FakeNode extends FakeMembership implements XmppControl {
         return new FakeNodeCluster(rpc.equals(second) ? SECOND : SELF, rpc, directory, this);
     }
 
-    SpaceServices spaces() {
-        return SpaceServices.of(
+    MeetingSpaceAndCallStores spaces() {
+        return MeetingSpaceAndCallStores.of(
                 cluster(), () -> Instant.parse("2026-11-21T15:30:00Z"), random, () -> "https://xmpp1.example.com:8443");
     }
 
     CommandDispatcher commands() {
-        return Capabilities.commands(capabilities());
+        return NodeSubsystems.commands(subsystems());
     }
 
-    List<Capability> capabilities() {
-        List<Capability> all = Capabilities.of(new Capabilities.Dependencies(
+    List<Subsystem> subsystems() {
+        List<Subsystem> all = NodeSubsystems.of(new NodeSubsystems.Dependencies(
                 cluster(),
                 this,
                 settings(),
@@ -364,7 +365,10 @@ final class FakeNode extends FakeMembership implements XmppControl {
                         data,
                         new BridgeConfigWriter(cluster(), new NodeAddress("0.0.0.0", 5223), () -> "3b".repeat(32))),
                 new SshCommands.Dependencies(
-                        cluster(), operators, new SshAccess(tables), new SshPortState(new SshConfig(2222), data)),
+                        cluster(),
+                        operators,
+                        new SshAccessStore(tables),
+                        new SshListenerStatus(new SshConfig(2222), data)),
                 new BackupCommands.Dependencies(
                         cluster(),
                         this,
@@ -381,20 +385,20 @@ final class FakeNode extends FakeMembership implements XmppControl {
                 new PubSubCommands(cluster(), new FakePubSub()),
                 new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers())),
                 support,
-                FakeEdges.capability(
+                FakeEdges.subsystem(
                         cluster(),
-                        new IdentityLoader(
+                        new TlsIdentityArgumentLoader(
                                 new PkiFileResolver(files, this::state),
                                 new CertificateValidator(ServerTls.Provider.AUTO, host))),
                 FakeFileTransfer.uploads(cluster(), data),
                 FakeFileTransfer.socks(cluster()),
-                new FederationCapability(cluster(), () -> Cluster.RESOURCE_LIMITS, settings(), FakeFederation::new),
+                new FederationSubsystem(cluster(), () -> Cluster.RESOURCE_LIMITS, settings(), FakeFederation::new),
                 syslog,
                 FakeCertificateUses.of(cluster(), clusterOf(second)),
                 new FakeAcme(),
-                List.of(outside.capability()),
+                List.of(outside.subsystem()),
                 new FakeHostChecks(() -> hostFindings)));
-        for (Capability each : all) {
+        for (Subsystem each : all) {
             if (each instanceof SupportCommands answering) {
                 answering.start();
             }
@@ -457,15 +461,15 @@ final class FakeNode extends FakeMembership implements XmppControl {
         return accounts;
     }
 
-    SharedSettings settings() {
-        return new SharedSettings(tables);
+    ClusterWideSettingsStore settings() {
+        return new ClusterWideSettingsStore(tables);
     }
 
     PkiDirectory files() {
         return files;
     }
 
-    TurnControl turn() {
+    TurnAdminOperations turn() {
         return turn;
     }
 

@@ -4,17 +4,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.StateFingerprint;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 
 /** The cluster as one of the two members of a {@link FakeNode} sees it. */
-record FakeNodeCluster(NodeId self, NodeRpc rpc, Directory directory, FakeMembership membership) implements Cluster {
+record FakeNodeCluster(NodeId self, NodeRpc rpc, ClusterSessionDirectory directory, FakeMembership membership)
+        implements Cluster {
 
     @Override
     public Tables tables() {
@@ -50,7 +51,7 @@ record FakeNodeCluster(NodeId self, NodeRpc rpc, Directory directory, FakeMember
     }
 
     @Override
-    public Subscription onServing(Consumer<Boolean> listener) {
+    public ListenerRegistration onServing(Consumer<Boolean> listener) {
         listener.accept(true);
         return () -> {};
     }

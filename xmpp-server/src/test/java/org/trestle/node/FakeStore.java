@@ -5,16 +5,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.node.store.StoreCommands;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
-import org.trestle.store.KeyQuery;
-import org.trestle.store.KeyedPage;
+import org.trestle.store.KeyValueQuery;
+import org.trestle.store.KeyValueQueryResult;
 import org.trestle.store.Store;
 import org.trestle.store.StoreListener;
 import org.trestle.store.StoreWrite;
-import org.trestle.store.replica.CommittedRecordDispatcher;
+import org.trestle.store.replica.CommittedStoreWriteDispatcher;
 import org.trestle.store.replica.ReplicatedStore;
 
 /** The empty stores of the two members of a {@link FakeNode}. */
@@ -45,12 +45,12 @@ final class FakeStore {
             }
 
             @Override
-            public CompletionStage<KeyedPage> read(KeyQuery query) {
-                return CompletableFuture.completedFuture(new KeyedPage(query.owner(), 0, 0, List.of(), true));
+            public CompletionStage<KeyValueQueryResult> read(KeyValueQuery query) {
+                return CompletableFuture.completedFuture(new KeyValueQueryResult(query.owner(), 0, 0, List.of(), true));
             }
 
             @Override
-            public Subscription listen(StoreListener listener) {
+            public ListenerRegistration listen(StoreListener listener) {
                 return () -> {};
             }
         };
@@ -58,6 +58,6 @@ final class FakeStore {
 
     private static ReplicatedStore store(Cluster cluster) {
         return new ReplicatedStore(
-                new CommittedRecordDispatcher(null), cluster, new FrozenTimers(), new SimpleMeterRegistry());
+                new CommittedStoreWriteDispatcher(null), cluster, new FrozenTimers(), new SimpleMeterRegistry());
     }
 }

@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.turn.AdvertisedRelayStatus;
 import org.trestle.node.turn.ClusterRelayProber;
-import org.trestle.node.turn.ClusterRelays;
-import org.trestle.node.turn.RelayAnnouncement;
+import org.trestle.node.turn.ClusterRelayRegistry;
+import org.trestle.node.turn.ReplicatedTurnCredentialStore;
 import org.trestle.node.turn.TestRelays;
+import org.trestle.node.turn.TurnAdminOperations;
 import org.trestle.node.turn.TurnConfig;
-import org.trestle.node.turn.TurnControl;
-import org.trestle.node.turn.TurnTables;
-import org.trestle.node.xmpp.XmppControl;
+import org.trestle.node.xmpp.XmppAdminOperations;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.journal.RelayUsage;
 import org.trestle.turn.probe.ProbeTarget;
@@ -33,18 +33,18 @@ import org.trestle.turn.relay.Transport;
 import org.trestle.turn.stun.TransportAddress;
 
 /** A fake relay that follows commands; its users and keys are real. */
-final class FakeTurn implements TurnControl {
+final class FakeTurn implements TurnAdminOperations {
     private static final Instant NOW = Instant.parse("2026-11-21T15:30:00Z");
 
-    private final TurnTables tables;
-    private final XmppControl node;
+    private final ReplicatedTurnCredentialStore tables;
+    private final XmppAdminOperations node;
     private final RelayEventLogger journal = new RelayEventLogger(NOW::toEpochMilli);
     int allocations;
     private RelayUsage usage = RelayUsage.NONE;
     private Duration wait = Duration.ZERO;
     private boolean draining;
 
-    FakeTurn(TurnTables tables, XmppControl node) {
+    FakeTurn(ReplicatedTurnCredentialStore tables, XmppAdminOperations node) {
         this.tables = tables;
         this.node = node;
     }
@@ -81,7 +81,7 @@ final class FakeTurn implements TurnControl {
     }
 
     @Override
-    public TurnTables shared() {
+    public ReplicatedTurnCredentialStore shared() {
         return tables;
     }
 
@@ -167,16 +167,16 @@ final class FakeTurn implements TurnControl {
     }
 
     @Override
-    public List<ClusterRelays.KnownRelay> relays() {
+    public List<ClusterRelayRegistry.KnownRelay> relays() {
         TurnConfig.PortRange ports = new TurnConfig.PortRange(24000, 29999);
         String name = "turn1.example.com";
-        RelayAnnouncement first =
-                new RelayAnnouncement(FakeNode.SELF, "10.61.7.1", 3478, 5349, 0, true, ports, name, name, 3);
+        AdvertisedRelayStatus first =
+                new AdvertisedRelayStatus(FakeNode.SELF, "10.61.7.1", 3478, 5349, 0, true, ports, name, name, 3);
         return List.of(
-                new ClusterRelays.KnownRelay(first, "xmpp1", true),
-                new ClusterRelays.KnownRelay(
+                new ClusterRelayRegistry.KnownRelay(first, "xmpp1", true),
+                new ClusterRelayRegistry.KnownRelay(
                         TestRelays.relay(FakeNode.SECOND, "10.61.7.2", 3478, 0, false, 20), "xmpp2", true),
-                new ClusterRelays.KnownRelay(
+                new ClusterRelayRegistry.KnownRelay(
                         TestRelays.relay(FakeNode.THIRD, "10.61.7.3", 3478, 5349, 443, true, 0), "xmpp3", false));
     }
 

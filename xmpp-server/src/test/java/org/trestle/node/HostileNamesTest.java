@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.RecordingTerminal;
-import org.trestle.node.shell.Invocation;
+import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.turn.credentials.StaticUser;
 
 /** Tests that commands neutralize terminal control characters in names, and reject empty names. */
@@ -37,7 +37,7 @@ final class HostileNamesTest {
 
     private String run(String... words) throws Exception {
         RecordingTerminal terminal = new RecordingTerminal();
-        commands.run(new Invocation(words[0], List.of(words).subList(1, words.length)), terminal);
+        commands.run(new CommandLineInvocation(words[0], List.of(words).subList(1, words.length)), terminal);
         return terminal.shown();
     }
 

@@ -22,17 +22,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.SniKeyManager;
-import org.trestle.net.buffer.BufferBudgets;
-import org.trestle.node.pki.IdentityFiles;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.node.pki.InMemoryHandshake;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.PkiFile;
 import org.trestle.node.pki.TestCa;
 import org.trestle.node.pki.TestCa.CertificateSpec;
 import org.trestle.node.pki.TestCa.Issued;
+import org.trestle.node.pki.TlsIdentityFileReader;
 import org.trestle.node.xmpp.XmppSettingsFactory;
 import org.trestle.turn.net.TurnTls;
-import org.trestle.xmpp.feature.ExternalServices;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.stream.LoginListener;
 
 /** For every accepted key type and TLS provider, a client that trusts the root can connect. */
@@ -52,9 +52,9 @@ final class KeyKindsTest {
                 defaults.xmpp(),
                 keys,
                 List.of(),
-                ExternalServices.NONE,
+                ExtDiscoServiceProvider.NONE,
                 LoginListener.NONE,
-                BufferBudgets.standalone());
+                ConnectionResourceBudgets.standalone());
         assertEquals("CN=secp256r1", connect(options.clientTls(), root));
         KeyPair key = kind.startsWith("secp") ? TestCa.ec(kind) : TestCa.key(kind);
         keys.replace(identity(root, lower, key), Map.of());
@@ -71,7 +71,7 @@ final class KeyKindsTest {
                 ? "secp256r1"
                 : key.getPublic().getAlgorithm();
         Issued issued = lower.issue(new CertificateSpec("CN=" + name, "example.com").with(key));
-        return IdentityFiles.read(
+        return TlsIdentityFileReader.read(
                 new PkiFile("a.key", issued.keyPem()),
                 new PkiFile("a.crt", PemText.write(root.certificate(), lower.certificate(), issued.holder())),
                 null,

@@ -11,15 +11,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.node.console.CheckOutcome;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.RecordingTerminal;
 import org.trestle.node.diagnostics.outside.OutsideCheck;
 import org.trestle.node.diagnostics.outside.OutsideReport;
 import org.trestle.node.diagnostics.outside.RelayPathChecks;
 import org.trestle.node.diagnostics.reachability.FakeReachability;
+import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.Invocation;
 
 /** The rules by which traffic and reports count as evidence. {@code OutsideDiagnosisIT} plays them on a real network. */
 final class OutsideEvidenceTest {
@@ -37,16 +37,16 @@ final class OutsideEvidenceTest {
         outside = node.outside;
     }
 
-    private CheckOutcome outcome(DiagnosedFunction function) throws ConsoleException {
-        return CheckOutcome.worst(outside.capability().findings().stream()
+    private CheckOutcome outcome(HealthCheckCategory function) throws ConsoleException {
+        return CheckOutcome.worst(outside.subsystem().findings().stream()
                 .filter(finding -> finding.functions().contains(function))
-                .map(Finding::outcome));
+                .map(DiagnosticFinding::outcome));
     }
 
     private String report(String from, Duration age, OutsideCheck check) throws IOException {
         String code = new OutsideReport(from, FakeReachability.NOW.minus(age), Duration.ZERO, List.of(check)).encode();
         RecordingTerminal terminal = new RecordingTerminal();
-        node.commands().run(new Invocation("probe", List.of("report", code)), terminal);
+        node.commands().run(new CommandLineInvocation("probe", List.of("report", code)), terminal);
         return terminal.shown();
     }
 
@@ -59,40 +59,40 @@ final class OutsideEvidenceTest {
         for (String source : List.of("10.61.7.9", "127.0.0.1", "fe80::1", "fd00::9", outside.relayHost)) {
             outside.call(source);
         }
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.MEDIA));
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.LOGINS));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(HealthCheckCategory.MEDIA));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(HealthCheckCategory.LOGINS));
     }
 
     @Test
     void theListeningPortAloneDoesNotProveMedia() throws Exception {
         outside.allocate(OUTSIDE);
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.MEDIA));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(HealthCheckCategory.MEDIA));
     }
 
     @Test
     void evidenceExpires() throws Exception {
         outside.call(OUTSIDE);
-        assertEquals(CheckOutcome.VERIFIED, outcome(DiagnosedFunction.MEDIA));
+        assertEquals(CheckOutcome.VERIFIED, outcome(HealthCheckCategory.MEDIA));
         outside.advance(Duration.ofMinutes(61));
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.MEDIA));
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.LOGINS));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(HealthCheckCategory.MEDIA));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(HealthCheckCategory.LOGINS));
     }
 
     @Test
     void aNewPublicAddressNeedsNewEvidence() throws Exception {
         outside.call(OUTSIDE);
         outside.relayHost = "203.0.113.2";
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.MEDIA));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(HealthCheckCategory.MEDIA));
     }
 
     @Test
     void aPrivateRelayAddressFailsOnceOutsideUsersExist() throws Exception {
         outside.relayHost = "10.61.7.1";
         outside.login("10.61.7.9");
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.MEDIA));
-        assertEquals(CheckOutcome.VERIFIED, outcome(DiagnosedFunction.LOGINS));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(HealthCheckCategory.MEDIA));
+        assertEquals(CheckOutcome.VERIFIED, outcome(HealthCheckCategory.LOGINS));
         outside.login(OUTSIDE);
-        assertEquals(CheckOutcome.FAILED, outcome(DiagnosedFunction.MEDIA));
+        assertEquals(CheckOutcome.FAILED, outcome(HealthCheckCategory.MEDIA));
     }
 
     @Test
@@ -100,26 +100,26 @@ final class OutsideEvidenceTest {
         outside.call(OUTSIDE);
         outside.advance(Duration.ofMinutes(1));
         report(OUTSIDE, Duration.ZERO, udpBlocked());
-        assertEquals(CheckOutcome.FAILED, outcome(DiagnosedFunction.MEDIA));
+        assertEquals(CheckOutcome.FAILED, outcome(HealthCheckCategory.MEDIA));
         outside.advance(Duration.ofMinutes(1));
         outside.call(OUTSIDE);
-        assertEquals(CheckOutcome.VERIFIED, outcome(DiagnosedFunction.MEDIA));
+        assertEquals(CheckOutcome.VERIFIED, outcome(HealthCheckCategory.MEDIA));
     }
 
     @Test
     void reportsFromInsideAndOldReportsAreRefused() throws Exception {
         assertTrue(report("192.168.1.5", Duration.ZERO, udpBlocked()).contains("is inside the site"));
         assertTrue(report(OUTSIDE, Duration.ofHours(2), udpBlocked()).contains("run the probe again"));
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.MEDIA));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(HealthCheckCategory.MEDIA));
     }
 
     @Test
     void manySendersDoNotMakeTheEvidenceGrow() throws Exception {
         outside.call(OUTSIDE);
-        int findings = outside.capability().findings().size();
+        int findings = outside.subsystem().findings().size();
         for (int i = 0; i < 5000; i++) {
             outside.call("198.51." + i / 250 + "." + i % 250);
         }
-        assertEquals(findings, outside.capability().findings().size());
+        assertEquals(findings, outside.subsystem().findings().size());
     }
 }

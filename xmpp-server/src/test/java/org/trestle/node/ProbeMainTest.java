@@ -11,8 +11,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.trestle.node.diagnostics.outside.InsideNetworks;
-import org.trestle.node.diagnostics.outside.ProbeTicket;
+import org.trestle.node.diagnostics.outside.InternalNetworkRanges;
+import org.trestle.node.diagnostics.outside.ProbeTargetsAndCredentials;
 
 /** The outside probe rejects bad input with a clear message, before it sends anything. */
 final class ProbeMainTest {
@@ -25,7 +25,8 @@ final class ProbeMainTest {
     }
 
     private static String ticket(Instant expires) {
-        return new ProbeTicket("t", expires, List.of(), List.of(), InsideNetworks.PRIVATE, List.of(), List.of())
+        return new ProbeTargetsAndCredentials(
+                        "t", expires, List.of(), List.of(), InternalNetworkRanges.PRIVATE, List.of(), List.of())
                 .encode();
     }
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.config.ConfigurationException;
-import org.trestle.node.ports.PublicNames;
+import org.trestle.node.ports.NodePublicHostnameStore;
 
 final class PublicNamesTest {
 
@@ -37,9 +37,9 @@ final class PublicNamesTest {
     @Test
     void nodePublishesAndWithdrawsItsName(@TempDir Path data) throws Exception {
         Cluster cluster = new FakeNode(data).cluster();
-        PublicNames names = new PublicNames(cluster);
+        NodePublicHostnameStore names = new NodePublicHostnameStore(cluster);
         names.publish("xmpp1.example.com", new FrozenTimers());
-        assertEquals("xmpp1.example.com", new PublicNames(cluster).of(cluster.self()));
+        assertEquals("xmpp1.example.com", new NodePublicHostnameStore(cluster).of(cluster.self()));
         names.publish(null, new FrozenTimers());
         assertNull(names.of(cluster.self()));
     }

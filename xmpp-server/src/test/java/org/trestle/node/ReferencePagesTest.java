@@ -28,7 +28,7 @@ import org.trestle.turn.relay.RelayCounters;
 
 /** Generates the reference pages from the definitions in the code, and fails when a page is out of date. */
 final class ReferencePagesTest {
-    private final List<ConsoleCommand<?>> commands = Capabilities.described().commands();
+    private final List<ConsoleCommand<?>> commands = NodeSubsystems.described().commands();
 
     @Test
     void commands() throws IOException {

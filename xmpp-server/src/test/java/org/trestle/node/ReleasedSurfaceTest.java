@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.RecordingTerminal;
-import org.trestle.node.shell.Invocation;
+import org.trestle.node.shell.CommandLineInvocation;
 
 /**
  * Every command, argument, flag, {@code --json} field and option of a released version still exists. The files
@@ -96,7 +96,7 @@ final class ReleasedSurfaceTest {
         String program = typed.remove(0);
         typed.addAll(List.of("help", "--json"));
         RecordingTerminal terminal = new RecordingTerminal();
-        commands.run(new Invocation(program, typed), terminal);
+        commands.run(new CommandLineInvocation(program, typed), terminal);
         Set<String> places = new TreeSet<>();
         try (JsonParser parser = new JsonFactory().createParser(terminal.shown())) {
             String result = "/commands/0/result";

@@ -37,17 +37,17 @@ import org.trestle.net.SniKeyManager;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.net.port.DetectionLimits;
-import org.trestle.net.port.PortService;
+import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
+import org.trestle.net.port.SharedPortProtocol;
 import org.trestle.node.config.ConfigFile;
 import org.trestle.node.pki.SelfSignedIdentityStore;
-import org.trestle.node.turn.NodeRelay;
-import org.trestle.node.turn.RelayPlan;
+import org.trestle.node.turn.EmbeddedTurnRelay;
+import org.trestle.node.turn.RelayAddressPlan;
 import org.trestle.node.turn.TurnConfig;
 import org.trestle.node.turn.TurnOptions;
-import org.trestle.node.turn.TurnPortService;
-import org.trestle.node.xmpp.XmppPortService;
+import org.trestle.node.turn.TurnSharedPortProtocol;
+import org.trestle.node.xmpp.XmppSharedPortProtocol;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.net.TurnTls;
@@ -63,7 +63,7 @@ import org.trestle.xmpp.stream.TestCertificate;
 import org.trestle.xmpp.stream.WireClient;
 import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
-import org.trestle.xmpp.stream.transport.tcp.StreamServer;
+import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
 import org.trestle.xmpp.stream.transport.tcp.XmppTls;
 
 /** A shared port with real streams, a real relay and real sockets. */
@@ -88,7 +88,7 @@ abstract class SharedPortHarness {
     @TempDir
     static Path directory;
 
-    static NodeRelay relay;
+    static EmbeddedTurnRelay relay;
     static ServerIdentity xmppIdentity;
     static ServerIdentity turnIdentity;
     static SniKeyManager xmppKeys;
@@ -96,7 +96,7 @@ abstract class SharedPortHarness {
     static SslContext turnTls;
 
     final FakeHost host = new FakeHost();
-    final StreamServer streams = ClientPortListener.withoutPort(
+    final TcpXmppStreamAcceptor streams = ClientPortListener.withoutPort(
             new ClientSettings(true, 3, ClientSettings.DEFAULT.limits()), () -> xmppTls, host);
 
     @Nullable
@@ -121,10 +121,10 @@ abstract class SharedPortHarness {
         InetAddress loopback = InetAddress.getByName("127.0.0.1");
         CredentialSnapshot snapshot = CredentialSnapshot.of(config.users());
         // The relay has no ports of its own; all its connections come through the shared port.
-        RelayPlan plan = new RelayPlan(List.of(), List.of(), 3478, 0, 0, loopback, null, null, config);
-        relay = NodeRelay.start(
+        RelayAddressPlan plan = new RelayAddressPlan(List.of(), List.of(), 3478, 0, 0, loopback, null, null, config);
+        relay = EmbeddedTurnRelay.start(
                         plan,
-                        new NodeRelay.Dependencies(
+                        new EmbeddedTurnRelay.Dependencies(
                                 "trestle",
                                 () -> snapshot,
                                 AlternateServers.NONE,
@@ -163,16 +163,16 @@ abstract class SharedPortHarness {
         return value;
     }
 
-    void open(Predicate<InetAddress> proxies, DetectionLimits limits) throws Exception {
+    void open(Predicate<InetAddress> proxies, ProtocolDetectionLimits limits) throws Exception {
         SniServiceMatcher names = new SniServiceMatcher(() -> turnIdentity, xmppKeys, () -> null);
-        List<PortService> services = List.of(
-                new XmppPortService(() -> xmppTls, (channel, peer) -> {
+        List<SharedPortProtocol> services = List.of(
+                new XmppSharedPortProtocol(() -> xmppTls, (channel, peer) -> {
                     if (xmppRuns) {
                         streams.adopt(channel, peer);
                     }
                     return xmppRuns;
                 }),
-                new TurnPortService(
+                new TurnSharedPortProtocol(
                         turnTls,
                         names::matchesOnlyRelay,
                         (channel, whose) -> relayRuns ? relay.adopt(channel, whose) : null),
@@ -191,7 +191,7 @@ abstract class SharedPortHarness {
     }
 
     void open() throws Exception {
-        open(from -> false, new DetectionLimits(1_000, 100, LONG));
+        open(from -> false, new ProtocolDetectionLimits(1_000, 100, LONG));
     }
 
     WireClient client() throws IOException {

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.trestle.net.Admission;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.admission.BusyGate;
-import org.trestle.net.port.DetectionLimits;
+import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.xmpp.stream.StreamCounters;
 import org.trestle.xmpp.stream.WireClient;
@@ -57,7 +57,7 @@ final class SharedPortLimitsTest extends SharedPortHarness {
 
     @Test
     void closesConnectionThatSendsTooLittle() throws Exception {
-        open(from -> false, new DetectionLimits(1_000, 100, Duration.ofMillis(300)));
+        open(from -> false, new ProtocolDetectionLimits(1_000, 100, Duration.ofMillis(300)));
         assertCloses(socket());
         Socket half = socket();
         half.getOutputStream().write(new byte[] {0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00});
@@ -70,7 +70,7 @@ final class SharedPortLimitsTest extends SharedPortHarness {
 
     @Test
     void closesConnectionThatIsIdleAfterTls() throws Exception {
-        open(from -> false, new DetectionLimits(1_000, 100, Duration.ofSeconds(2)));
+        open(from -> false, new ProtocolDetectionLimits(1_000, 100, Duration.ofSeconds(2)));
         try (WireClient client = client()) {
             try {
                 client.startTls();
@@ -84,7 +84,7 @@ final class SharedPortLimitsTest extends SharedPortHarness {
 
     @Test
     void evictsOldestUndecidedConnectionOfAnAddress() throws Exception {
-        open(from -> false, new DetectionLimits(1_000, 2, LONG));
+        open(from -> false, new ProtocolDetectionLimits(1_000, 2, LONG));
         Socket oldest = socket();
         try (Socket second = socket();
                 Socket third = socket()) {
@@ -92,17 +92,17 @@ final class SharedPortLimitsTest extends SharedPortHarness {
             binding(second);
             binding(third);
         }
-        assertEquals(1, present(port).arrivals().total(Admission.Event.DISPLACED));
+        assertEquals(1, present(port).arrivals().total(ListenerConnectionLimiter.Event.DISPLACED));
     }
 
     @Test
     void evictsOldestUndecidedConnectionAtTheTotalLimit() throws Exception {
-        open(from -> false, new DetectionLimits(1, 100, LONG));
+        open(from -> false, new ProtocolDetectionLimits(1, 100, LONG));
         Socket first = socket();
         first.getOutputStream().write(BINDING, 0, 4);
         try (Socket second = socket()) {
             assertCloses(first);
-            assertEquals(1, present(port).arrivals().total(Admission.Event.DISPLACED));
+            assertEquals(1, present(port).arrivals().total(ListenerConnectionLimiter.Event.DISPLACED));
             binding(second);
         }
     }
@@ -135,7 +135,7 @@ final class SharedPortLimitsTest extends SharedPortHarness {
     @Test
     void tlsIsRefusedWithAnAlertOrWaitsForItsTurn() throws Exception {
         BusyGate busy = new BusyGate();
-        open(address -> false, DetectionLimits.DEFAULT.withGate(busy.gate));
+        open(address -> false, ProtocolDetectionLimits.DEFAULT.withGate(busy.gate));
         busy.fill(group.next());
         try (WireClient refused = client()) {
             SSLException alert = assertThrows(SSLException.class, () -> refused.startTls("xmpp-client"));

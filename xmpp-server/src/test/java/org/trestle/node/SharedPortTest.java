@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.net.ServerIdentity;
-import org.trestle.net.port.DetectionLimits;
+import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.xmpp.stream.StreamCounters;
 import org.trestle.xmpp.stream.WireClient;
@@ -182,7 +182,7 @@ final class SharedPortTest extends SharedPortHarness {
 
     @Test
     void readsClientAddressFromProxyHeader() throws Exception {
-        open(from -> true, new DetectionLimits(1_000, 100, LONG));
+        open(from -> true, new ProtocolDetectionLimits(1_000, 100, LONG));
         for (boolean slowly : new boolean[] {false, true}) {
             try (Socket socket = socket()) {
                 for (byte[] part : slowly ? pieces(PROXY_HEADER) : List.of(PROXY_HEADER)) {

@@ -25,13 +25,13 @@ import org.apache.sshd.client.channel.ChannelExec;
 import org.apache.sshd.client.channel.ClientChannelEvent;
 import org.apache.sshd.client.session.ClientSession;
 import org.apache.sshd.common.session.SessionHeartbeatController.HeartbeatType;
-import org.trestle.auth.accounts.SshAccess;
+import org.trestle.auth.accounts.SshAccessStore;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.ssh.SshConfig;
-import org.trestle.node.ssh.SshPortState;
+import org.trestle.node.ssh.SshListenerStatus;
 import org.trestle.node.ssh.SshService;
 import org.trestle.node.web.login.TestAdminAccounts;
 
@@ -40,7 +40,7 @@ final class SshConsoleFixture implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     final TestAdminAccounts adminAccounts = new TestAdminAccounts();
-    final SshAccess access = new SshAccess(adminAccounts.tables);
+    final SshAccessStore access = new SshAccessStore(adminAccounts.tables);
     final FakeNode node;
     final int port;
     final String name;
@@ -62,7 +62,7 @@ final class SshConsoleFixture implements AutoCloseable {
                 new SshService.Dependencies(
                         config,
                         node.cluster(),
-                        new SshPortState(new SshConfig(port), data),
+                        new SshListenerStatus(new SshConfig(port), data),
                         adminAccounts.mechanisms,
                         adminAccounts.operators,
                         access,
@@ -76,7 +76,7 @@ final class SshConsoleFixture implements AutoCloseable {
     }
 
     static SshClient client() {
-        new SshPortState(
+        new SshListenerStatus(
                 new SshConfig(0), Path.of("")); // as in a node, this must run before the SSH library is initialized
         SshClient client = SshClient.setUpDefaultClient();
         client.setServerKeyVerifier((session, address, key) -> true);

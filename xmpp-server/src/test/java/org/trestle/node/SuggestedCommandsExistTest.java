@@ -25,7 +25,7 @@ import org.trestle.node.console.ConsoleCommand;
 final class SuggestedCommandsExistTest {
     private static final Path WEB = Path.of("src/main/resources/web");
     private static final List<ConsoleCommand<?>> COMMANDS =
-            Capabilities.described().commands();
+            NodeSubsystems.described().commands();
     private static final CommandMatcher MATCHER = new CommandMatcher(COMMANDS);
     private static final Set<String> FAMILIES = MATCHER.next(List.of());
     private static final String COMMAND = "((?:trestle |(?:" + String.join("|", FAMILIES) + ") )";

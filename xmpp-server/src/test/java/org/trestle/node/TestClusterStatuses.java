@@ -7,7 +7,7 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.api.StateUsage;
+import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 
 /** Cluster statuses for the situations in which commands are tested. */
 final class TestClusterStatuses {
@@ -54,12 +54,12 @@ final class TestClusterStatuses {
                 three.commitIndex(),
                 three.peers(),
                 null,
-                new StateUsage(
+                new ReplicatedStateMemoryUsage(
                         70 << 20,
                         100 << 20,
                         List.of(
-                                new StateUsage.Part("messages", 49 << 20, 50 << 20),
-                                new StateUsage.Part("accounts", 21 << 20, 41 << 20))));
+                                new ReplicatedStateMemoryUsage.Part("messages", 49 << 20, 50 << 20),
+                                new ReplicatedStateMemoryUsage.Part("accounts", 21 << 20, 41 << 20))));
     }
 
     static ClusterStatus allUp(NodeId leader) {

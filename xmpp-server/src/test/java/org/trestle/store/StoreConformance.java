@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 
 /** What every implementation of {@link Store} must do, wherever it keeps the records. */
 public abstract class StoreConformance {
-    protected static final ArchiveName ALICE = ArchiveName.messagesOf("alice@example.org");
-    protected static final ArchiveName BOB = ArchiveName.messagesOf("bob@example.org");
+    protected static final ArchiveIdentifier ALICE = ArchiveIdentifier.messagesOf("alice@example.org");
+    protected static final ArchiveIdentifier BOB = ArchiveIdentifier.messagesOf("bob@example.org");
 
     /** Returns the store under test, which is empty at the start of each test. */
     protected abstract Store store();
@@ -87,7 +87,8 @@ public abstract class StoreConformance {
     void anEmptyStoreAnswers() throws Exception {
         assertEquals(new ArchivePage(List.of(), true, 0), page(ArchiveQuery.of(ALICE)));
         assertEquals(
-                List.of(), await(store().read(KeyQuery.prefix("alice", ""))).records());
+                List.of(),
+                await(store().read(KeyValueQuery.prefix("alice", ""))).records());
         assertEquals(
                 StoreException.Reason.NOT_FOUND,
                 refusal(store().query(ArchiveQuery.of(ALICE).pageAfter("x").build())));
@@ -263,7 +264,8 @@ public abstract class StoreConformance {
         chat("new");
         assertPage("new", true, ArchiveQuery.of(ALICE));
         assertPage("oldnew", true, ArchiveQuery.of(BOB));
-        assertEquals(0, await(store().read(KeyQuery.prefix(ALICE.owner(), ""))).ownerBytes());
+        assertEquals(
+                0, await(store().read(KeyValueQuery.prefix(ALICE.owner(), ""))).ownerBytes());
     }
 
     @Test
@@ -274,12 +276,12 @@ public abstract class StoreConformance {
         chat("new");
         assertPage("new", true, ArchiveQuery.of(ALICE));
         assertNotEquals(id, page(ArchiveQuery.of(ALICE)).records().get(0).id());
-        assertEquals(List.of(), keys(KeyQuery.prefix("a", "")));
+        assertEquals(List.of(), keys(KeyValueQuery.prefix("a", "")));
     }
 
-    private List<String> keys(KeyQuery query) throws Exception {
+    private List<String> keys(KeyValueQuery query) throws Exception {
         return await(store().read(query)).records().stream()
-                .map(KeyedRecord::key)
+                .map(KeyValueRecord::key)
                 .toList();
     }
 
@@ -289,29 +291,30 @@ public abstract class StoreConformance {
         List<String> all = List.of("m", "n/%", "n/1", "n/1\0x", "n/😀", "n0");
         all.forEach(key -> write.put("alice", key, bytes(key)));
         commit(write);
-        assertEquals(all.subList(1, 5), keys(KeyQuery.prefix("alice", "n/")));
-        assertEquals(List.of("n0", "m"), keys(KeyQuery.keys("alice", List.of("n0", "missing", "m"))));
+        assertEquals(all.subList(1, 5), keys(KeyValueQuery.prefix("alice", "n/")));
+        assertEquals(List.of("n0", "m"), keys(KeyValueQuery.keys("alice", List.of("n0", "missing", "m"))));
         List<String> paged = new ArrayList<>();
         for (boolean complete = false; !complete; ) {
-            KeyedPage page = await(store().read(KeyQuery.prefix("alice", "")
+            KeyValueQueryResult page = await(store().read(KeyValueQuery.prefix("alice", "")
                     .limit(1)
                     .after(paged.isEmpty() ? "" : paged.get(paged.size() - 1))));
             paged.add(new String(page.records().get(0).value(), UTF_8));
             complete = page.complete();
         }
         assertEquals(all, paged);
-        KeyedRecord bare = await(store().read(KeyQuery.key("alice", "n0").withoutValues()))
+        KeyValueRecord bare = await(
+                        store().read(KeyValueQuery.key("alice", "n0").withoutValues()))
                 .records()
                 .get(0);
         assertEquals(List.of(0, 2), List.of(bare.value().length, bare.size()));
         commit(store().write().deletePrefix("alice", "n/").delete("alice", "n").put("alice", "n/2", new byte[0]));
-        assertEquals(List.of("m", "n/2", "n0"), keys(KeyQuery.prefix("alice", "")));
-        assertEquals(List.of("n/1"), keys(KeyQuery.prefix("bob", "")));
+        assertEquals(List.of("m", "n/2", "n0"), keys(KeyValueQuery.prefix("alice", "")));
+        assertEquals(List.of("n/1"), keys(KeyValueQuery.prefix("bob", "")));
     }
 
     @Test
     void aConditionalWriteFailsAsAWholeAfterAnotherWrite() throws Exception {
-        KeyedPage page = await(store().read(KeyQuery.key("alice", "k")));
+        KeyValueQueryResult page = await(store().read(KeyValueQuery.key("alice", "k")));
         commit(store().write().ifUnchanged(page).put("alice", "k", bytes("first")));
         StoreWrite stale = store().write()
                 .ifUnchanged(page)
@@ -321,7 +324,7 @@ public abstract class StoreConformance {
         assertEquals(
                 "first",
                 new String(
-                        await(store().read(KeyQuery.key("alice", "k")))
+                        await(store().read(KeyValueQuery.key("alice", "k")))
                                 .records()
                                 .get(0)
                                 .value(),

@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * Writes to replicated tables that are applied atomically in one log entry. Immutable.
  *
- * @param records bulk data that each node passes to its {@link CommittedRecordSink} if the writes are applied, and that is not
+ * @param records bulk data that each node passes to its {@link CommittedStoreWriteSink} if the writes are applied, and that is not
  *     kept in the replicated state. Requires feature level 5
  * @param recordTime when the records were submitted, in milliseconds since 1970
  */

@@ -29,7 +29,7 @@ public interface Cluster {
 
     Tables tables();
 
-    Directory directory();
+    ClusterSessionDirectory directory();
 
     NodeBus bus();
 
@@ -38,7 +38,7 @@ public interface Cluster {
     ClusterStatus status();
 
     /** Reports the current state to {@code listener} before returning, and every cluster event afterwards. */
-    default Subscription observe(ClusterListener listener) {
+    default ListenerRegistration observe(ClusterListener listener) {
         return () -> {};
     }
 
@@ -80,5 +80,5 @@ public interface Cluster {
      * has had no quorum for the lease time or leaves the cluster. The listener is called first with the current value
      * and then for each change, in order. It runs on an event loop and must not block.
      */
-    Subscription onServing(Consumer<Boolean> listener);
+    ListenerRegistration onServing(Consumer<Boolean> listener);
 }

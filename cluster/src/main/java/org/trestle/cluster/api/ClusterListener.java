@@ -8,7 +8,7 @@ import java.time.Duration;
  */
 public interface ClusterListener {
     /** A new leader was elected, or the same leader was re-elected. */
-    default void elected(Election election) {}
+    default void elected(ObservedLeaderChange election) {}
 
     /**
      * Called when a member starts serving clients. {@code epoch} identifies this period of service, which lasts until

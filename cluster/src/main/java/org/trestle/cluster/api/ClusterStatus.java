@@ -28,7 +28,7 @@ public record ClusterStatus(
         long commitIndex,
         List<Peer> peers,
         @Nullable String notice,
-        @Nullable StateUsage state) {
+        @Nullable ReplicatedStateMemoryUsage state) {
 
     /**
      * A cluster member.

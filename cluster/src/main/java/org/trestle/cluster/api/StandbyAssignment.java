@@ -21,7 +21,7 @@ public interface StandbyAssignment {
     /** Never assigns a standby. */
     StandbyAssignment NONE = new StandbyAssignment() {
         @Override
-        public Subscription onStandbyChange(Consumer<@Nullable Standby> listener) {
+        public ListenerRegistration onStandbyChange(Consumer<@Nullable Standby> listener) {
             listener.accept(null);
             return () -> {};
         }
@@ -41,7 +41,7 @@ public interface StandbyAssignment {
      * Passes the designated standby to {@code listener}, or null if there is no candidate: immediately, and then for
      * every change, in order, on the apply thread. The listener must not block.
      */
-    Subscription onStandbyChange(Consumer<@Nullable Standby> listener);
+    ListenerRegistration onStandbyChange(Consumer<@Nullable Standby> listener);
 
     /** Records that the standby has a complete replica. Completes when that is committed. */
     CompletionStage<Void> confirmStandby(Standby standby);

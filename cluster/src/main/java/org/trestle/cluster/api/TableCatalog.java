@@ -18,7 +18,7 @@ public final class TableCatalog {
             // Tables that describe the cluster and its nodes.
             Map.entry("cluster", LIVE_STATE),
             Map.entry(".staged", LIVE_STATE),
-            Map.entry(StoreRecordSequenceHead.TABLE, LIVE_STATE),
+            Map.entry(LatestStoreWritePosition.TABLE, LIVE_STATE),
             Map.entry("draining", LIVE_STATE),
             Map.entry(".public-names", LIVE_STATE),
             Map.entry("alarms-told", LIVE_STATE),

@@ -6,8 +6,8 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
 
 /**
  * The replicated tables: domains, call bridges, users and settings. Writes go through the leader and complete after a
@@ -66,17 +66,17 @@ public interface Tables {
 
     /**
      * Returns the size and limit of one share of the replicated state. A share is the memory quota for one kind of
-     * content, such as {@link Resource#STATE_ROOMS}. The limit is 0 while it is not known.
+     * content, such as {@link LimitedResource#STATE_ROOMS}. The limit is 0 while it is not known.
      */
-    default StateUsage.Part use(Resource share) {
-        return new StateUsage.Part(share.id(), 0, 0);
+    default ReplicatedStateMemoryUsage.Part use(LimitedResource share) {
+        return new ReplicatedStateMemoryUsage.Part(share.id(), 0, 0);
     }
 
     /**
      * Returns whether a client with this priority may add data to a share (memory quota) of the replicated state. A
      * negative answer counts as a refusal and raises the alarm for that share.
      */
-    default boolean admits(Resource share, Priority priority) {
+    default boolean admits(LimitedResource share, Priority priority) {
         return true;
     }
 
@@ -104,13 +104,13 @@ public interface Tables {
      * thread. The listener must not block. A snapshot from the leader is reported as its differences from the previous
      * state.
      */
-    Subscription watch(String table, BiConsumer<@Nullable Row, @Nullable Row> listener);
+    ListenerRegistration watch(String table, BiConsumer<@Nullable Row, @Nullable Row> listener);
 
     /**
      * Runs {@code task} on the apply thread after each batch of log entries, once the table listeners have seen all its
      * changes. A listener can thus collect the changes of a batch and process them together.
      */
-    Subscription onBatchApplied(Runnable task);
+    ListenerRegistration onBatchApplied(Runnable task);
 
     /** Completes when this node has applied everything that was committed anywhere before the call. */
     CompletionStage<Void> barrier();

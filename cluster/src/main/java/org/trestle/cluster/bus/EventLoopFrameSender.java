@@ -24,7 +24,7 @@ final class EventLoopFrameSender {
     /** Up to this size, copying a frame is cheaper than a composite buffer. */
     private static final int MAX_COPIED_BYTES = 4 << 10;
 
-    private final TransportBus bus;
+    private final PeerTransportNodeBus bus;
     private final EventExecutor loop;
     private final Timers timers;
     private final int lane;
@@ -51,7 +51,7 @@ final class EventLoopFrameSender {
      */
     private record Awaited(Map<OutgoingFrames, Long> numbers, boolean awaitsResend, Runnable task) {}
 
-    EventLoopFrameSender(TransportBus bus, EventExecutor loop, Timers timers, int lane) {
+    EventLoopFrameSender(PeerTransportNodeBus bus, EventExecutor loop, Timers timers, int lane) {
         this.timers = timers;
         this.bus = bus;
         this.loop = loop;

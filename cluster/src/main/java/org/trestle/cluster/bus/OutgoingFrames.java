@@ -56,7 +56,7 @@ final class OutgoingFrames {
     private final long sender;
     private final long receiver;
     private final Predicate<ByteBuf> link;
-    private final FrameBudget budget;
+    private final FrameMemoryBudget budget;
     private final Deque<Sent> unacknowledged = new ArrayDeque<>();
     /**
      * Frames that the receiving node has acknowledged but whose effects it may not have replicated to its standby node
@@ -77,7 +77,7 @@ final class OutgoingFrames {
     private int checks;
 
     /** {@code link} writes a frame and takes ownership of it. It returns false if there is no connection. */
-    OutgoingFrames(NodeId node, long sender, long receiver, FrameBudget budget, Predicate<ByteBuf> link) {
+    OutgoingFrames(NodeId node, long sender, long receiver, FrameMemoryBudget budget, Predicate<ByteBuf> link) {
         this.budget = budget;
         this.node = node;
         this.sender = sender;

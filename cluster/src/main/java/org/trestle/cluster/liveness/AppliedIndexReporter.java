@@ -25,7 +25,7 @@ final class AppliedIndexReporter {
     private static final long ALL_ENTRIES = Long.MAX_VALUE;
 
     private final PeerTransport transport;
-    private final MemberView members;
+    private final MemberEpochView members;
     private final MemberPinger pings;
     private final LongSupplier applied;
     private final Map<NodeId, Interest> interests = new HashMap<>();
@@ -46,7 +46,7 @@ final class AppliedIndexReporter {
      */
     AppliedIndexReporter(
             PeerTransport transport,
-            MemberView members,
+            MemberEpochView members,
             MemberPinger pings,
             LongSupplier applied,
             Executor loop,

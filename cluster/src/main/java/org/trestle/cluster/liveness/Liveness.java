@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.time.Timers;
@@ -47,7 +47,7 @@ public final class Liveness implements AutoCloseable {
 
     private final PeerTransport transport;
     private final ReplicatedLog log;
-    private final MemberView members;
+    private final MemberEpochView members;
     private final LivenessCommands announcer;
     private final LeaseTiming lease;
     private final Timers timers;
@@ -60,8 +60,8 @@ public final class Liveness implements AutoCloseable {
     private final List<Consumer<Boolean>> listeners = new ArrayList<>();
     private final AtomicBoolean reportScheduled = new AtomicBoolean();
     private final AtomicLong applied = new AtomicLong();
-    private final Subscription changes;
-    private final Subscription refusals;
+    private final ListenerRegistration changes;
+    private final ListenerRegistration refusals;
     private volatile boolean serving;
     private volatile boolean started;
     private volatile boolean closed;
@@ -94,7 +94,7 @@ public final class Liveness implements AutoCloseable {
     private Liveness(
             PeerTransport transport,
             ReplicatedLog log,
-            MemberView members,
+            MemberEpochView members,
             LivenessCommands announcer,
             LeaseTiming lease,
             Timers timers,
@@ -138,7 +138,7 @@ public final class Liveness implements AutoCloseable {
     public static Liveness start(
             PeerTransport transport,
             ReplicatedLog log,
-            MemberView members,
+            MemberEpochView members,
             LivenessCommands announcer,
             LeaseTiming lease,
             Timers timers,
@@ -438,7 +438,7 @@ public final class Liveness implements AutoCloseable {
      * Passes the current value of {@link #serving} to {@code listener}, and then every change in order. The listener
      * runs on the notifier executor.
      */
-    public Subscription onServing(Consumer<Boolean> listener) {
+    public ListenerRegistration onServing(Consumer<Boolean> listener) {
         loop.execute(() -> {
             listeners.add(listener);
             boolean now = serving;

@@ -19,7 +19,7 @@ final class LostMemberDetector {
     private static final Logger LOG = LoggerFactory.getLogger(Liveness.class);
 
     private final PeerTransport transport;
-    private final MemberView members;
+    private final MemberEpochView members;
     private final MemberPinger pings;
     private final LivenessCommands announcer;
     private final LeaseTiming lease;
@@ -39,7 +39,7 @@ final class LostMemberDetector {
 
     LostMemberDetector(
             PeerTransport transport,
-            MemberView members,
+            MemberEpochView members,
             MemberPinger pings,
             LivenessCommands announcer,
             LeaseTiming lease,

@@ -26,7 +26,7 @@ final class MemberPinger {
     private static final int PING_ALL_EVERY = 8;
 
     private final PeerTransport transport;
-    private final MemberView members;
+    private final MemberEpochView members;
     private final Timers timers;
     private final Duration timeout;
     private final LongSupplier applied;
@@ -79,7 +79,7 @@ final class MemberPinger {
      */
     MemberPinger(
             PeerTransport transport,
-            MemberView members,
+            MemberEpochView members,
             Timers timers,
             Duration every,
             LongSupplier applied,

@@ -3,8 +3,8 @@ package org.trestle.cluster.log;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
 
 /** One node's access to the replicated log. Thread-safe. */
 public interface ReplicatedLog {
@@ -41,7 +41,7 @@ public interface ReplicatedLog {
      * Registers a listener for every change of leader, term or membership, and for every applied batch. It must not
      * block.
      */
-    Subscription onChange(Consumer<LogStatus> listener);
+    ListenerRegistration onChange(Consumer<LogStatus> listener);
 
     /**
      * Adds this node, which was opened for joining, to the cluster of {@code seeds}. Completes when it is a voter.

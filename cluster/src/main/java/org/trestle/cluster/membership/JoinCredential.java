@@ -32,7 +32,7 @@ sealed interface JoinCredential {
         if (this instanceof Trusted trusted) {
             byte[] unproven = new AdmissionProtocol.SignedRequest(new byte[0], request).encode();
             return client.callWithTrustBundle(member, trusted.own(), trusted.bundle(), subject, unproven)
-                    .exceptionallyCompose(failure -> StepRunner.refuse(FailureCauses.describe(failure)
+                    .exceptionallyCompose(failure -> MembershipStepRunner.refuse(FailureCauses.describe(failure)
                             + ". If the address is correct, install a bundle with the certificates of both nodes "
                             + "on both nodes: \"xmpp cluster trust <bundle>\"."));
         }

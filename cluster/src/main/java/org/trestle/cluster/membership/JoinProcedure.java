@@ -46,12 +46,12 @@ final class JoinProcedure {
 
     private static final Duration RATE_LIMIT_RETRY_DELAY = Duration.ofSeconds(2);
 
-    private final MembershipNodeOperations host;
+    private final JoinLeaveNodeOperations host;
     private final NonMemberClient client;
     private final CrashPoint crashes;
-    private final JoinCompletion completion;
+    private final ClusterJoinFinalizer completion;
     private final MembershipJournal journal;
-    private final MembershipDirectories directories;
+    private final ClusterDataDirectorySwitcher directories;
 
     /**
      * The arguments of the operator's join command.
@@ -71,13 +71,13 @@ final class JoinProcedure {
     }
 
     JoinProcedure(
-            MembershipNodeOperations host, NonMemberClient client, JoinCompletion completion, CrashPoint crashes) {
+            JoinLeaveNodeOperations host, NonMemberClient client, ClusterJoinFinalizer completion, CrashPoint crashes) {
         this.host = host;
         this.client = client;
         this.completion = completion;
         this.crashes = crashes;
         this.journal = new MembershipJournal(host.data());
-        this.directories = new MembershipDirectories(host.data());
+        this.directories = new ClusterDataDirectorySwitcher(host.data());
     }
 
     CompletionStage<Void> join(
@@ -92,10 +92,10 @@ final class JoinProcedure {
         try {
             unfinished = journal.read();
         } catch (IOException unreadable) {
-            return StepRunner.refuse(FailureCauses.describe(unreadable));
+            return MembershipStepRunner.refuse(FailureCauses.describe(unreadable));
         }
         if (unfinished != null && unfinished.kind() == MembershipJournal.Kind.LEAVE) {
-            return StepRunner.refuse(
+            return MembershipStepRunner.refuse(
                     "this node is in the middle of leaving its cluster. Complete that first with \"xmpp "
                             + "cluster remove\".");
         }
@@ -103,13 +103,13 @@ final class JoinProcedure {
         if (unfinished != null && unfinished.done().equals(SWAPPED)) {
             return same || arguments.leadsTo(unfinished.facts().get(CA_FINGERPRINT_KEY))
                     ? completion.finish(progress)
-                    : StepRunner.refuse("this node is in the middle of joining another cluster, through "
+                    : MembershipStepRunner.refuse("this node is in the middle of joining another cluster, through "
                             + unfinished.facts().get(MEMBER)
                             + ". Finish that with its token, or cancel it with \"xmpp cluster remove\".");
         }
         String refusal = expelled ? null : refusal(arguments);
         if (refusal != null) {
-            return StepRunner.refuse(refusal);
+            return MembershipStepRunner.refuse(refusal);
         }
         if (isMember(arguments) && !expelled) {
             progress.accept("this node is a member of that cluster already");
@@ -177,7 +177,7 @@ final class JoinProcedure {
     private CompletionStage<Void> begin(JoinArguments arguments, boolean same) {
         MembershipJournal.Entry entry =
                 new MembershipJournal.Entry(MembershipJournal.Kind.JOIN, BEGUN, facts(arguments));
-        StepRunner steps = new StepRunner(host.files(), crashes, arguments.progress());
+        MembershipStepRunner steps = new MembershipStepRunner(host.files(), crashes, arguments.progress());
         steps.work("join: key", "", () -> {
             if (!same) {
                 DurableFiles.deleteTree(directories.next);
@@ -212,7 +212,7 @@ final class JoinProcedure {
     }
 
     private CompletionStage<Void> compare(JoinArguments arguments) {
-        DataLossCheck comparison = new DataLossCheck(
+        JoinDataLossCheck comparison = new JoinDataLossCheck(
                 arguments.credential().invitation(), body -> callMember(arguments, TableDiffProtocol.SUBJECT, body));
         return comparison.run(host.tables(), host.tableNames()).thenCompose(losses -> {
             if (!comparison.replaced().isEmpty()) {
@@ -228,9 +228,10 @@ final class JoinProcedure {
                 arguments.progress().accept("dropping data that only this node has: " + losses);
                 return CompletableFuture.completedFuture(null);
             }
-            return StepRunner.refuse("this node has data that is missing or different in the cluster: " + losses
-                    + ". Joining would drop it. Add it to the cluster first, or repeat the command with "
-                    + "--drop-data to discard it.");
+            return MembershipStepRunner.refuse(
+                    "this node has data that is missing or different in the cluster: " + losses
+                            + ". Joining would drop it. Add it to the cluster first, or repeat the command with "
+                            + "--drop-data to discard it.");
         });
     }
 
@@ -245,7 +246,7 @@ final class JoinProcedure {
                 NodeKey.of(identity).request(),
                 true);
         AtomicBoolean waiting = new AtomicBoolean();
-        return StepRunner.retry(
+        return MembershipStepRunner.retry(
                 host.timers(),
                 RETRY_DELAY,
                 ADMISSION_TIMEOUT,
@@ -260,7 +261,7 @@ final class JoinProcedure {
                                     }
                                     yield CompletableFuture.failedFuture(new RetryLaterException(answer.reason()));
                                 }
-                                case REFUSED -> StepRunner.refuse(answer.reason());
+                                case REFUSED -> MembershipStepRunner.refuse(answer.reason());
                             };
                         }),
                 RetryLaterException.class::isInstance);
@@ -290,7 +291,7 @@ final class JoinProcedure {
      */
     private CompletionStage<byte[]> callMember(JoinArguments arguments, String subject, byte[] body) {
         AtomicBoolean waiting = new AtomicBoolean();
-        return StepRunner.retry(
+        return MembershipStepRunner.retry(
                         host.timers(),
                         RATE_LIMIT_RETRY_DELAY,
                         RATE_LIMIT_TIMEOUT,
@@ -310,6 +311,6 @@ final class JoinProcedure {
                     arguments.answered().set(true);
                     return answer;
                 })
-                .exceptionallyCompose(failure -> StepRunner.refuse(FailureCauses.describe(failure)));
+                .exceptionallyCompose(failure -> MembershipStepRunner.refuse(FailureCauses.describe(failure)));
     }
 }

@@ -20,8 +20,8 @@ import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.disk.DurableFiles;
-import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.LogStatus;
+import org.trestle.cluster.log.ReplicatedLogFactory;
 
 /**
  * Leaves a cluster. Another member removes this node; then this node discards its log and restarts stand-alone with a
@@ -40,19 +40,19 @@ final class LeaveProcedure {
     private static final Duration SERVING_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(15);
 
-    private final MembershipNodeOperations host;
+    private final JoinLeaveNodeOperations host;
     private final SelfRemovalRequest leaveNotice;
     private final CrashPoint crashes;
     private final MembershipJournal journal;
-    private final MembershipDirectories directories;
+    private final ClusterDataDirectorySwitcher directories;
     private final TableExportFile copy;
 
-    LeaveProcedure(MembershipNodeOperations host, NonMemberClient client, CrashPoint crashes) {
+    LeaveProcedure(JoinLeaveNodeOperations host, NonMemberClient client, CrashPoint crashes) {
         this.host = host;
         this.leaveNotice = new SelfRemovalRequest(host, client);
         this.crashes = crashes;
         this.journal = new MembershipJournal(host.data());
-        this.directories = new MembershipDirectories(host.data());
+        this.directories = new ClusterDataDirectorySwitcher(host.data());
         this.copy = new TableExportFile(host.data());
     }
 
@@ -86,7 +86,7 @@ final class LeaveProcedure {
         try {
             unfinished = journal.read();
         } catch (IOException unreadable) {
-            return StepRunner.refuse(FailureCauses.describe(unreadable));
+            return MembershipStepRunner.refuse(FailureCauses.describe(unreadable));
         }
         if (unfinished != null
                 && unfinished.kind() == MembershipJournal.Kind.LEAVE
@@ -103,7 +103,7 @@ final class LeaveProcedure {
                 ? MembershipPolicy.leaveWithoutQuorum(host.self(), options.force())
                 : MembershipPolicy.leave(status.peers(), host.self(), options.force() || options.resumed() || expelled);
         if (refusal != null) {
-            return StepRunner.refuse(refusal);
+            return MembershipStepRunner.refuse(refusal);
         }
         boolean skipNotification = expelled || host.others().isEmpty() || lost;
         if (lost) {
@@ -117,7 +117,7 @@ final class LeaveProcedure {
         boolean copyAlreadySaved = unfinished != null
                 && unfinished.kind() == MembershipJournal.Kind.LEAVE
                 && status.role() == NodeRole.NO_QUORUM;
-        return new StepRunner(host.files(), crashes, progress)
+        return new MembershipStepRunner(host.files(), crashes, progress)
                 .then(
                         "leave: silence",
                         "",
@@ -155,9 +155,9 @@ final class LeaveProcedure {
         progress.accept("reading all data on this node's disk");
         return host.recoverFromLocalLog()
                 .exceptionallyCompose(failure -> host.stop()
-                        .thenCompose(stopped -> host.start(LogEngine.Start.RESUME))
-                        .thenCompose(
-                                open -> StepRunner.refuse("this node's log cannot be read without the other members ("
+                        .thenCompose(stopped -> host.start(ReplicatedLogFactory.Start.RESUME))
+                        .thenCompose(open ->
+                                MembershipStepRunner.refuse("this node's log cannot be read without the other members ("
                                         + FailureCauses.describe(failure)
                                         + "); nothing was changed, and the log is as it was")));
     }
@@ -167,7 +167,7 @@ final class LeaveProcedure {
             return nothing();
         }
         progress.accept("handing leadership to another node");
-        return StepRunner.retry(
+        return MembershipStepRunner.retry(
                 host.timers(),
                 RETRY_DELAY,
                 RETRY_TIMEOUT,
@@ -185,7 +185,8 @@ final class LeaveProcedure {
 
     private CompletionStage<Void> notifyMembers(Consumer<String> progress) {
         progress.accept("notifying the other members that this node is leaving");
-        return StepRunner.retry(host.timers(), RETRY_DELAY, RETRY_TIMEOUT, this::notifyMembersOnce, failure -> true);
+        return MembershipStepRunner.retry(
+                host.timers(), RETRY_DELAY, RETRY_TIMEOUT, this::notifyMembersOnce, failure -> true);
     }
 
     private CompletionStage<Void> notifyMembersOnce() {
@@ -202,7 +203,7 @@ final class LeaveProcedure {
      * node.
      */
     CompletionStage<Void> restart(Consumer<String> progress) {
-        return new StepRunner(host.files(), crashes, progress)
+        return new MembershipStepRunner(host.files(), crashes, progress)
                 .then("leave: stop", "dropping the cluster's data", host::stop)
                 .work(
                         "leave: rename",
@@ -213,7 +214,10 @@ final class LeaveProcedure {
                         "",
                         () -> journal.write(
                                 new MembershipJournal.Entry(MembershipJournal.Kind.LEAVE, SWAPPED, Map.of())))
-                .then("leave: open", "starting as a stand-alone node", () -> host.start(LogEngine.Start.BOOTSTRAP))
+                .then(
+                        "leave: open",
+                        "starting as a stand-alone node",
+                        () -> host.start(ReplicatedLogFactory.Start.BOOTSTRAP))
                 .end()
                 .thenCompose(open -> restoreTables(progress));
     }
@@ -222,12 +226,12 @@ final class LeaveProcedure {
      * Creates a new identity for this node as a stand-alone node, and swaps the directory of that identity with the
      * current cluster directory. The Raft log need not be open, so this method can also run at startup.
      */
-    static void exchange(MembershipDirectories directories, Instant now, SecureRandom random, CrashPoint crashes)
+    static void exchange(ClusterDataDirectorySwitcher directories, Instant now, SecureRandom random, CrashPoint crashes)
             throws IOException {
         if (Files.exists(directories.left) && Files.exists(directories.current)) {
             return; // An earlier, interrupted attempt has already switched the directories.
         }
-        MembershipDirectories.bootstrap(directories.next, now, random);
+        ClusterDataDirectorySwitcher.bootstrap(directories.next, now, random);
         directories.swap(directories.left, crashes);
     }
 
@@ -236,7 +240,7 @@ final class LeaveProcedure {
      * tables.
      */
     CompletionStage<Void> restoreTables(Consumer<String> progress) {
-        return new StepRunner(host.files(), crashes, progress)
+        return new MembershipStepRunner(host.files(), crashes, progress)
                 .then("leave: serve", "", () -> host.awaitServing(SERVING_TIMEOUT))
                 .then("leave: unload", "", () -> copy.restore(host.tables()))
                 .work("leave: clean", "", () -> {

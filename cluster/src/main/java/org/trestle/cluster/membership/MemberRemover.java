@@ -11,10 +11,10 @@ final class MemberRemover {
     /** The maximum number of recorded removals. The oldest are dropped first. */
     private static final int MAX_REMOVAL_RECORDS = 64;
 
-    private final MembershipNodeOperations host;
+    private final JoinLeaveNodeOperations host;
     private final CrashPoint crashes;
 
-    MemberRemover(MembershipNodeOperations host, CrashPoint crashes) {
+    MemberRemover(JoinLeaveNodeOperations host, CrashPoint crashes) {
         this.host = host;
         this.crashes = crashes;
     }
@@ -24,16 +24,18 @@ final class MemberRemover {
      * retried after an interruption at any step.
      */
     CompletionStage<Void> remove(NodeId node, String name) {
-        MembershipRows.Removed removed =
-                new MembershipRows.Removed(node, name, host.timers().now(), host.self());
-        Change.Builder change = Change.of().delete(MembershipRows.TABLE, MembershipRows.joiningKey(node));
-        if (MembershipRows.removed(host.tables(), node) == null) {
-            change.put(MembershipRows.TABLE, MembershipRows.removedKey(node), removed.encode());
-            MembershipRows.removed(host.tables()).stream()
+        MembershipMetadataTable.Removed removed =
+                new MembershipMetadataTable.Removed(node, name, host.timers().now(), host.self());
+        Change.Builder change =
+                Change.of().delete(MembershipMetadataTable.TABLE, MembershipMetadataTable.joiningKey(node));
+        if (MembershipMetadataTable.removed(host.tables(), node) == null) {
+            change.put(MembershipMetadataTable.TABLE, MembershipMetadataTable.removedKey(node), removed.encode());
+            MembershipMetadataTable.removed(host.tables()).stream()
                     .skip(MAX_REMOVAL_RECORDS - 1L)
-                    .forEach(oldest -> change.delete(MembershipRows.TABLE, MembershipRows.removedKey(oldest.id())));
+                    .forEach(oldest -> change.delete(
+                            MembershipMetadataTable.TABLE, MembershipMetadataTable.removedKey(oldest.id())));
         }
-        return new StepRunner(host.files(), crashes, words -> {})
+        return new MembershipStepRunner(host.files(), crashes, words -> {})
                 .then("remove: note", "", () -> host.tables().commit(change.build()))
                 .then(
                         "remove: log",

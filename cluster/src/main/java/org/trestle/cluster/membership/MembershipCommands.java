@@ -43,11 +43,11 @@ public final class MembershipCommands implements Membership {
 
     private static final Duration QUORUM_TIMEOUT = Duration.ofSeconds(4);
 
-    private final MembershipNodeOperations host;
+    private final JoinLeaveNodeOperations host;
     private final NonMemberClient client;
     private final MemberRemover removal;
     private final TrustBundleStore trust;
-    private final JoinCompletion completion;
+    private final ClusterJoinFinalizer completion;
     private final JoinProcedure joinProcedure;
     private final LeaveProcedure leaveProcedure;
     private final MembershipStatusQuery statusQuery;
@@ -56,12 +56,12 @@ public final class MembershipCommands implements Membership {
     private volatile CompletionStage<Void> resuming = CompletableFuture.completedFuture(null);
 
     public MembershipCommands(
-            MembershipNodeOperations host, NonMemberClient client, TrustBundleStore trust, CrashPoint crashes) {
+            JoinLeaveNodeOperations host, NonMemberClient client, TrustBundleStore trust, CrashPoint crashes) {
         this.host = host;
         this.client = client;
         this.removal = new MemberRemover(host, crashes);
         this.trust = trust;
-        this.completion = new JoinCompletion(host, client, crashes);
+        this.completion = new ClusterJoinFinalizer(host, client, crashes);
         this.joinProcedure = new JoinProcedure(host, client, completion, crashes);
         this.leaveProcedure = new LeaveProcedure(host, client, crashes);
         this.statusQuery = new MembershipStatusQuery(host, client);
@@ -70,14 +70,18 @@ public final class MembershipCommands implements Membership {
     @Override
     public CompletionStage<Void> initialize(Consumer<String> progress) {
         return exclusively(() -> {
-            if (MembershipRows.clustered(host.tables())) {
+            if (MembershipMetadataTable.clustered(host.tables())) {
                 progress.accept("this node is a member of a cluster already");
                 return CompletableFuture.completedFuture(null);
             }
             progress.accept("making this node the first member of a cluster");
             return host.tables()
                     .commit(Change.of()
-                            .put(MembershipRows.TABLE, MembershipRows.CLUSTERED, new byte[] {1}, Change.ABSENT)
+                            .put(
+                                    MembershipMetadataTable.TABLE,
+                                    MembershipMetadataTable.CLUSTERED,
+                                    new byte[] {1},
+                                    Change.ABSENT)
                             .build())
                     .thenAccept(outcome -> LOG.info("first member of a cluster: node={}", host.self()));
         });
@@ -86,27 +90,32 @@ public final class MembershipCommands implements Membership {
     @Override
     public CompletionStage<Invitation> invite(Duration validity) {
         if (validity.isNegative() || validity.isZero() || validity.compareTo(MAX_INVITATION_VALIDITY) > 0) {
-            return StepRunner.refuse("an invitation is valid for up to " + MAX_INVITATION_VALIDITY.toDays()
+            return MembershipStepRunner.refuse("an invitation is valid for up to " + MAX_INVITATION_VALIDITY.toDays()
                     + " days, not " + validity.toSeconds() + " s");
         }
-        if (!MembershipRows.clustered(host.tables())) {
-            return StepRunner.refuse("this node is in no cluster, so there is nothing to invite to. Run \"xmpp cluster "
-                    + "initialize\" first.");
+        if (!MembershipMetadataTable.clustered(host.tables())) {
+            return MembershipStepRunner.refuse(
+                    "this node is in no cluster, so there is nothing to invite to. Run \"xmpp cluster "
+                            + "initialize\" first.");
         }
         Instant now = host.timers().now();
-        long open = MembershipRows.invitations(host.tables()).stream()
+        long open = MembershipMetadataTable.invitations(host.tables()).stream()
                 .filter(invitation -> invitation.usedBy() == null && now.isBefore(invitation.expires()))
                 .count();
         if (open >= MAX_INVITATIONS) {
-            return StepRunner.refuse(open + " invitations are open already; wait until some of them expire.");
+            return MembershipStepRunner.refuse(open + " invitations are open already; wait until some of them expire.");
         }
         Instant expires = now.plus(validity);
         InviteToken token = InviteToken.create(host.caFingerprint(), new SecureRandom());
         StoredInvite stored = token.stored(expires);
-        MembershipRows.Invitation row =
-                new MembershipRows.Invitation(stored.id(), stored.digest(), stored.expires(), null);
+        MembershipMetadataTable.Invitation row =
+                new MembershipMetadataTable.Invitation(stored.id(), stored.digest(), stored.expires(), null);
         Change change = Change.of()
-                .put(MembershipRows.TABLE, MembershipRows.invitationKey(row.id()), row.encode(), Change.ABSENT)
+                .put(
+                        MembershipMetadataTable.TABLE,
+                        MembershipMetadataTable.invitationKey(row.id()),
+                        row.encode(),
+                        Change.ABSENT)
                 .build();
         return withOperatorMessage(
                 host.tables().commit(change).thenApply(outcome -> new Invitation(token.encode(), expires)));
@@ -118,7 +127,7 @@ public final class MembershipCommands implements Membership {
         try {
             invited = token.isBlank() ? null : new JoinCredential.Invited(InviteToken.parse(token));
         } catch (IllegalArgumentException notAToken) {
-            return StepRunner.refuse(FailureCauses.describe(notAToken));
+            return MembershipStepRunner.refuse(FailureCauses.describe(notAToken));
         }
         return exclusively(() -> {
             if (invited != null) {
@@ -136,13 +145,13 @@ public final class MembershipCommands implements Membership {
 
     @Override
     public CompletionStage<Void> form(List<NodeAddress> nodes, Consumer<String> progress) {
-        if (MembershipRows.clustered(host.tables())) {
+        if (MembershipMetadataTable.clustered(host.tables())) {
             progress.accept("this node is a member of a cluster already");
             return CompletableFuture.completedFuture(null);
         }
         List<NodeAddress> others = new ArrayList<>(nodes);
         if (!others.removeIf(host.cluster()::equals)) {
-            return StepRunner.refuse(
+            return MembershipStepRunner.refuse(
                     "this node's address is " + host.cluster() + " (trestle.node.address), which is none of " + nodes);
         }
         CompletionStage<BootstrapDiscovery> asked;
@@ -156,13 +165,13 @@ public final class MembershipCommands implements Membership {
                 return join(found.member(), "", false, progress);
             }
             if (!found.unreachable().isEmpty()) {
-                return StepRunner.refuse(
+                return MembershipStepRunner.refuse(
                         "a cluster is created only when all of its nodes have confirmed that they are new: "
                                 + String.join("; ", found.unreachable()));
             }
             return nodes.get(0).equals(host.cluster())
                     ? initialize(progress)
-                    : StepRunner.refuse("all of these nodes are new; " + nodes.get(0)
+                    : MembershipStepRunner.refuse("all of these nodes are new; " + nodes.get(0)
                             + " must create the cluster. Try again when it has.");
         }));
     }
@@ -183,7 +192,7 @@ public final class MembershipCommands implements Membership {
                     .cancel(progress)
                     .exceptionallyCompose(failure -> force
                             ? completion.rollBack(progress)
-                            : StepRunner.refuse("no member confirmed that it has removed this node ("
+                            : MembershipStepRunner.refuse("no member confirmed that it has removed this node ("
                                     + FailureCauses.describe(failure)
                                     + "). Try again when the members can be reached; or repeat the command with --force, "
                                     + "and run \"xmpp cluster remove " + host.self()
@@ -228,18 +237,19 @@ public final class MembershipCommands implements Membership {
     private CompletionStage<Void> removeOther(NodeId node, boolean force, Consumer<String> progress) {
         ClusterStatus status = host.status();
         Peer peer = MembershipPolicy.find(status.peers(), node);
-        MembershipRows.Removed removed = MembershipRows.removed(host.tables(), node);
+        MembershipMetadataTable.Removed removed = MembershipMetadataTable.removed(host.tables(), node);
         if (peer == null && removed == null) {
-            return StepRunner.refuse(MembershipPolicy.unknown(status.peers(), node));
+            return MembershipStepRunner.refuse(MembershipPolicy.unknown(status.peers(), node));
         }
         if (status.role() == NodeRole.NO_QUORUM) {
-            return StepRunner.refuse("this cluster has no quorum (" + status.votersUp() + " of " + status.voters()
-                    + " voters are up), and no node can be removed without one. Bring another node back "
-                    + "first; \"xmpp cluster status\" says what to do if the others are permanently lost.");
+            return MembershipStepRunner.refuse(
+                    "this cluster has no quorum (" + status.votersUp() + " of " + status.voters()
+                            + " voters are up), and no node can be removed without one. Bring another node back "
+                            + "first; \"xmpp cluster status\" says what to do if the others are permanently lost.");
         }
         String refusal = MembershipPolicy.remove(status.peers(), node, force);
         if (refusal != null) {
-            return StepRunner.refuse(refusal);
+            return MembershipStepRunner.refuse(refusal);
         }
         String name = peer == null ? node.value() : peer.name();
         progress.accept(peer == null ? "that node was removed already" : "removing " + MembershipPolicy.describe(peer));
@@ -254,7 +264,7 @@ public final class MembershipCommands implements Membership {
 
     @Override
     public List<RemovedNode> removedNodes() {
-        return MembershipRows.removed(host.tables()).stream()
+        return MembershipMetadataTable.removed(host.tables()).stream()
                 .map(gone -> new RemovedNode(gone.id(), gone.name(), gone.at()))
                 .toList();
     }
@@ -338,7 +348,7 @@ public final class MembershipCommands implements Membership {
 
     private CompletionStage<Void> begin(Procedure procedure) {
         if (!busy.compareAndSet(false, true)) {
-            return StepRunner.refuse(
+            return MembershipStepRunner.refuse(
                     "another membership change is in progress on this node; try again when it is done.");
         }
         CompletionStage<Void> running = CompletableFuture.completedFuture("")
@@ -347,7 +357,7 @@ public final class MembershipCommands implements Membership {
                             try {
                                 return procedure.begin();
                             } catch (IOException | MembershipException refusal) {
-                                return StepRunner.refuse(FailureCauses.describe(refusal));
+                                return MembershipStepRunner.refuse(FailureCauses.describe(refusal));
                             }
                         },
                         host.files());
@@ -369,9 +379,9 @@ public final class MembershipCommands implements Membership {
             }
             LOG.debug("a membership command failed", cause);
             return cause instanceof ClusterUnavailableException
-                    ? StepRunner.refuse(
+                    ? MembershipStepRunner.refuse(
                             lost.get() + ": " + FailureCauses.describe(cause) + ". See \"xmpp cluster status\".")
-                    : StepRunner.refuse(FailureCauses.describe(cause));
+                    : MembershipStepRunner.refuse(FailureCauses.describe(cause));
         });
     }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.disk.DurableFiles;
-import org.trestle.cluster.log.LogEngine;
+import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.time.Timers;
 
@@ -19,16 +19,18 @@ public final class MembershipRecovery {
     private MembershipRecovery() {}
 
     /** Ensures that {@code data/cluster} contains a node identity, and returns the mode in which to open the log. */
-    public static LogEngine.Start prepare(Path data, Timers timers, SecureRandom random) throws IOException {
+    public static ReplicatedLogFactory.Start prepare(Path data, Timers timers, SecureRandom random) throws IOException {
         MembershipJournal journal = new MembershipJournal(data);
-        MembershipDirectories directories = new MembershipDirectories(data);
+        ClusterDataDirectorySwitcher directories = new ClusterDataDirectorySwitcher(data);
         MembershipJournal.Entry unfinished = journal.read();
         DurableFiles.deleteTree(directories.copy);
         if (unfinished == null) {
             deleteLeftovers(directories);
             new TableExportFile(data).clear();
             bootstrapIfNew(directories, timers, random);
-            return directories.isBootstrapping() ? LogEngine.Start.BOOTSTRAP : LogEngine.Start.RESUME;
+            return directories.isBootstrapping()
+                    ? ReplicatedLogFactory.Start.BOOTSTRAP
+                    : ReplicatedLogFactory.Start.RESUME;
         }
         if (unfinished.kind() == MembershipJournal.Kind.JOIN) {
             return afterJoin(directories, journal, unfinished);
@@ -36,14 +38,14 @@ public final class MembershipRecovery {
         return afterLeave(directories, journal, unfinished, timers, random);
     }
 
-    private static LogEngine.Start afterJoin(
-            MembershipDirectories directories, MembershipJournal journal, MembershipJournal.Entry unfinished)
+    private static ReplicatedLogFactory.Start afterJoin(
+            ClusterDataDirectorySwitcher directories, MembershipJournal journal, MembershipJournal.Entry unfinished)
             throws IOException {
         if (unfinished.done().equals(JoinProcedure.SWAPPED)) {
-            return LogEngine.Start.JOIN;
+            return ReplicatedLogFactory.Start.JOIN;
         }
         directories.unswap(directories.former, CrashPoint.NONE);
-        if (unfinished.done().equals(JoinCompletion.UNDOING)) {
+        if (unfinished.done().equals(ClusterJoinFinalizer.UNDOING)) {
             DurableFiles.deleteTree(directories.next);
             journal.clear();
             LOG.info("an attempt to join a cluster was rolled back");
@@ -51,11 +53,11 @@ public final class MembershipRecovery {
             LOG.info("joining a cluster was interrupted before this node was changed; to continue, run "
                     + "the same \"xmpp cluster join\" again");
         }
-        return directories.isBootstrapping() ? LogEngine.Start.BOOTSTRAP : LogEngine.Start.RESUME;
+        return directories.isBootstrapping() ? ReplicatedLogFactory.Start.BOOTSTRAP : ReplicatedLogFactory.Start.RESUME;
     }
 
-    private static LogEngine.Start afterLeave(
-            MembershipDirectories directories,
+    private static ReplicatedLogFactory.Start afterLeave(
+            ClusterDataDirectorySwitcher directories,
             MembershipJournal journal,
             MembershipJournal.Entry unfinished,
             Timers timers,
@@ -65,10 +67,10 @@ public final class MembershipRecovery {
             LeaveProcedure.exchange(directories, timers.now(), random, CrashPoint.NONE);
             journal.write(unfinished.after(LeaveProcedure.SWAPPED));
         }
-        return directories.isBootstrapping() ? LogEngine.Start.BOOTSTRAP : LogEngine.Start.RESUME;
+        return directories.isBootstrapping() ? ReplicatedLogFactory.Start.BOOTSTRAP : ReplicatedLogFactory.Start.RESUME;
     }
 
-    private static void deleteLeftovers(MembershipDirectories directories) throws IOException {
+    private static void deleteLeftovers(ClusterDataDirectorySwitcher directories) throws IOException {
         if (!Files.exists(directories.current) && Files.exists(directories.former)) {
             DurableFiles.rename(directories.former, directories.current);
         }
@@ -77,7 +79,7 @@ public final class MembershipRecovery {
         DurableFiles.deleteTree(directories.left);
     }
 
-    private static void bootstrapIfNew(MembershipDirectories directories, Timers timers, SecureRandom random)
+    private static void bootstrapIfNew(ClusterDataDirectorySwitcher directories, Timers timers, SecureRandom random)
             throws IOException {
         if (NodeIdentity.exists(directories.current)) {
             return;
@@ -86,7 +88,7 @@ public final class MembershipRecovery {
         if (orphanedLogError != null) {
             throw new IOException(orphanedLogError);
         }
-        MembershipDirectories.bootstrap(directories.current, timers.now(), random);
+        ClusterDataDirectorySwitcher.bootstrap(directories.current, timers.now(), random);
         LOG.info("first start: this node is stand-alone");
     }
 

@@ -54,10 +54,10 @@ public final class MembershipRequestHandler {
      */
     public static final String MOVED = "member.moved";
 
-    private final MembershipNodeOperations host;
+    private final JoinLeaveNodeOperations host;
     private final MemberRemover removal;
 
-    public MembershipRequestHandler(MembershipNodeOperations host, CrashPoint crashes) {
+    public MembershipRequestHandler(JoinLeaveNodeOperations host, CrashPoint crashes) {
         this.host = host;
         this.removal = new MemberRemover(host, crashes);
     }
@@ -70,8 +70,8 @@ public final class MembershipRequestHandler {
      * while any removal is recorded, because the removed node may still connect to learn that it was removed.
      */
     public boolean expectsNonMembers() {
-        return !MembershipRows.invitations(host.tables()).isEmpty()
-                || !MembershipRows.removed(host.tables()).isEmpty();
+        return !MembershipMetadataTable.invitations(host.tables()).isEmpty()
+                || !MembershipMetadataTable.removed(host.tables()).isEmpty();
     }
 
     /**
@@ -115,7 +115,7 @@ public final class MembershipRequestHandler {
             AdmissionProtocol.Request request,
             AdmissionProtocol.SignedRequest signedRequest,
             ForwardedRequest forwarded) {
-        Row row = MembershipRows.invitationRow(host.tables(), request.invitation());
+        Row row = MembershipMetadataTable.invitationRow(host.tables(), request.invitation());
         String refusal = forwarded.trusted() ? null : invitation(row, request.id(), signedRequest, forwarded.binding());
         if (refusal != null) {
             return done(AdmissionProtocol.Response.refusal(AdmissionProtocol.Verdict.REFUSED, refusal));
@@ -154,7 +154,7 @@ public final class MembershipRequestHandler {
             return "this cluster knows no such invitation: it expired long ago or was issued by another " + "cluster."
                     + REMEDY;
         }
-        MembershipRows.Invitation invitation = invitation(row);
+        MembershipMetadataTable.Invitation invitation = invitation(row);
         Instant now = host.timers().now();
         if (!now.isBefore(invitation.expires())) {
             return "the invitation expired at " + invitation.expires() + ", "
@@ -170,8 +170,9 @@ public final class MembershipRequestHandler {
                 : "the token does not match the invitation." + REMEDY;
     }
 
-    private static MembershipRows.Invitation invitation(Row row) {
-        return MembershipRows.Invitation.decode(row.key().substring(row.key().indexOf('/') + 1), row.value());
+    private static MembershipMetadataTable.Invitation invitation(Row row) {
+        return MembershipMetadataTable.Invitation.decode(
+                row.key().substring(row.key().indexOf('/') + 1), row.value());
     }
 
     /** Returns the reason why an invitation cannot be used, or null if it can. */
@@ -181,7 +182,7 @@ public final class MembershipRequestHandler {
         if (proofError != null || row == null) {
             return proofError;
         }
-        MembershipRows.Invitation invitation = invitation(row);
+        MembershipMetadataTable.Invitation invitation = invitation(row);
         NodeId usedBy = invitation.usedBy();
         if (usedBy != null && !usedBy.equals(requester)) {
             return "the invitation was used by node " + usedBy + " already, and an invitation admits only one node."
@@ -192,32 +193,36 @@ public final class MembershipRequestHandler {
 
     private Change admission(@Nullable Row row, AdmissionProtocol.Request request) {
         Instant now = host.timers().now();
-        MembershipRows.Joining joining = new MembershipRows.Joining(
+        MembershipMetadataTable.Joining joining = new MembershipMetadataTable.Joining(
                 request.id(), request.name(), request.cluster(), request.client(), now.plus(ADMISSION_TIMEOUT));
-        Change.Builder change =
-                Change.of().put(MembershipRows.TABLE, MembershipRows.joiningKey(request.id()), joining.encode());
+        Change.Builder change = Change.of()
+                .put(MembershipMetadataTable.TABLE, MembershipMetadataTable.joiningKey(request.id()), joining.encode());
         if (row != null) {
-            MembershipRows.Invitation used = MembershipRows.Invitation.decode(request.invitation(), row.value());
+            MembershipMetadataTable.Invitation used =
+                    MembershipMetadataTable.Invitation.decode(request.invitation(), row.value());
             change.put(
-                    MembershipRows.TABLE, row.key(), used.usedBy(request.id()).encode(), row.version());
+                    MembershipMetadataTable.TABLE,
+                    row.key(),
+                    used.usedBy(request.id()).encode(),
+                    row.version());
         }
-        for (MembershipRows.Invitation old : MembershipRows.invitations(host.tables())) {
+        for (MembershipMetadataTable.Invitation old : MembershipMetadataTable.invitations(host.tables())) {
             if (!old.id().equals(request.invitation())
                     && old.expires().plus(ADMISSION_TIMEOUT).isBefore(now)) {
-                change.delete(MembershipRows.TABLE, MembershipRows.invitationKey(old.id()));
+                change.delete(MembershipMetadataTable.TABLE, MembershipMetadataTable.invitationKey(old.id()));
             }
         }
-        for (MembershipRows.Joining old : MembershipRows.joining(host.tables())) {
+        for (MembershipMetadataTable.Joining old : MembershipMetadataTable.joining(host.tables())) {
             boolean replaced = old.cluster().equals(request.cluster()) && !removal.inConfiguration(old.id());
             if (!old.id().equals(request.id()) && (replaced || old.until().isBefore(now))) {
-                change.delete(MembershipRows.TABLE, MembershipRows.joiningKey(old.id()));
+                change.delete(MembershipMetadataTable.TABLE, MembershipMetadataTable.joiningKey(old.id()));
             }
         }
         return change.build();
     }
 
     private AdmissionProtocol.Response certified(AdmissionProtocol.Request request) {
-        Row caRow = host.tables().get(MembershipRows.TABLE, MembershipRows.CA);
+        Row caRow = host.tables().get(MembershipMetadataTable.TABLE, MembershipMetadataTable.CA);
         if (caRow == null) {
             return later("the cluster has no certificate authority yet");
         }
@@ -245,13 +250,14 @@ public final class MembershipRequestHandler {
     public CompletionStage<byte[]> compare(byte[] message, byte[] binding, boolean trusted) {
         AdmissionProtocol.SignedRequest signedRequest = AdmissionProtocol.SignedRequest.decode(message);
         TableDiffProtocol.DiffRequest diffRequest = TableDiffProtocol.DiffRequest.decode(signedRequest.body());
-        Row row = MembershipRows.invitationRow(host.tables(), diffRequest.invitation());
-        if (diffRequest.table().equals(MembershipRows.TABLE)) {
-            return StepRunner.refuse("the table \"" + MembershipRows.TABLE + "\" is internal to the cluster");
+        Row row = MembershipMetadataTable.invitationRow(host.tables(), diffRequest.invitation());
+        if (diffRequest.table().equals(MembershipMetadataTable.TABLE)) {
+            return MembershipStepRunner.refuse(
+                    "the table \"" + MembershipMetadataTable.TABLE + "\" is internal to the cluster");
         }
         String proofError = trusted ? null : proofError(row, signedRequest, binding);
         if (proofError != null) {
-            return StepRunner.refuse(proofError);
+            return MembershipStepRunner.refuse(proofError);
         }
         // Do not use the thread that applies the log, because a request may cover a whole table.
         return host.tables()
@@ -266,9 +272,9 @@ public final class MembershipRequestHandler {
         NodeId requester = MembershipStatus.requester(message);
         return host.tables().barrier().thenApply(read -> {
             boolean member = removal.inConfiguration(requester);
-            boolean isJoining = MembershipRows.joining(host.tables()).stream()
+            boolean isJoining = MembershipMetadataTable.joining(host.tables()).stream()
                     .anyMatch(joining -> joining.id().equals(requester));
-            MembershipRows.Removed removed = MembershipRows.removed(host.tables(), requester);
+            MembershipMetadataTable.Removed removed = MembershipMetadataTable.removed(host.tables(), requester);
             if (member || isJoining) {
                 return MembershipStatus.MEMBER.encode();
             }
@@ -284,8 +290,9 @@ public final class MembershipRequestHandler {
      */
     public CompletionStage<byte[]> clustered(boolean trusted) {
         return trusted
-                ? CompletableFuture.completedFuture(BootstrapDiscovery.answer(MembershipRows.clustered(host.tables())))
-                : StepRunner.refuse("this request needs a certificate from the trust bundle");
+                ? CompletableFuture.completedFuture(
+                        BootstrapDiscovery.answer(MembershipMetadataTable.clustered(host.tables())))
+                : MembershipStepRunner.refuse("this request needs a certificate from the trust bundle");
     }
 
     /** Handles {@link #REMOVE}, with which a member requests its own removal. */
@@ -312,9 +319,9 @@ public final class MembershipRequestHandler {
      */
     public CompletionStage<byte[]> moved(NodeId from, byte[] encodedMember) {
         Instant until = host.timers().now().plus(ADMISSION_TIMEOUT);
-        MembershipRows.Joining row = FORMAT.read(
+        MembershipMetadataTable.Joining row = FORMAT.read(
                 encodedMember,
-                in -> new MembershipRows.Joining(
+                in -> new MembershipMetadataTable.Joining(
                         from,
                         in.readUTF(),
                         NodeAddress.parse(in.readUTF(), 1),
@@ -322,7 +329,7 @@ public final class MembershipRequestHandler {
                         until));
         return host.tables()
                 .commit(Change.of()
-                        .put(MembershipRows.TABLE, MembershipRows.joiningKey(from), row.encode())
+                        .put(MembershipMetadataTable.TABLE, MembershipMetadataTable.joiningKey(from), row.encode())
                         .build())
                 .thenApply(outcome -> new byte[0]);
     }

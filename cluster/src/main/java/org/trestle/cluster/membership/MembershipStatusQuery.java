@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * they have removed.
  */
 public final class MembershipStatusQuery {
-    private final MembershipNodeOperations host;
+    private final JoinLeaveNodeOperations host;
     private final NonMemberClient client;
 
-    public MembershipStatusQuery(MembershipNodeOperations host, NonMemberClient client) {
+    public MembershipStatusQuery(JoinLeaveNodeOperations host, NonMemberClient client) {
         this.host = host;
         this.client = client;
     }
@@ -24,7 +24,7 @@ public final class MembershipStatusQuery {
     public CompletionStage<@Nullable MembershipStatus> query() {
         List<AdmissionProtocol.Member> members = new ArrayList<>();
         try {
-            members.addAll(MemberListFile.read(new MembershipDirectories(host.data()).current));
+            members.addAll(MemberListFile.read(new ClusterDataDirectorySwitcher(host.data()).current));
         } catch (IOException unreadable) {
             return CompletableFuture.failedFuture(unreadable);
         }

@@ -9,10 +9,10 @@ import org.trestle.cluster.api.NodeId;
 
 /** Asks a member to remove this node from the cluster. */
 final class SelfRemovalRequest {
-    private final MembershipNodeOperations host;
+    private final JoinLeaveNodeOperations host;
     private final MembershipStatusQuery statusQuery;
 
-    SelfRemovalRequest(MembershipNodeOperations host, NonMemberClient client) {
+    SelfRemovalRequest(JoinLeaveNodeOperations host, NonMemberClient client) {
         this.host = host;
         this.statusQuery = new MembershipStatusQuery(host, client);
     }

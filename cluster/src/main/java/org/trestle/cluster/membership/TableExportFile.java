@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.disk.DurableFiles;
@@ -47,10 +47,10 @@ final class TableExportFile {
      * Writes the rows of the named tables to the export file.
      *
      * @param head the position from which the node will number stored records (bulk data) after leaving. It is the only
-     *     row of {@link StoreRecordSequenceHead#TABLE} that is exported, because the other rows apply only to the old
+     *     row of {@link LatestStoreWritePosition#TABLE} that is exported, because the other rows apply only to the old
      *     cluster
      */
-    void save(Tables tables, Iterable<String> names, @Nullable StoreRecordSequenceHead head) throws IOException {
+    void save(Tables tables, Iterable<String> names, @Nullable LatestStoreWritePosition head) throws IOException {
         DurableFiles.write(
                 file,
                 to -> FORMAT.write(to, out -> {
@@ -67,11 +67,11 @@ final class TableExportFile {
                 }));
     }
 
-    private static List<Row> exported(Tables tables, String table, @Nullable StoreRecordSequenceHead head) {
-        if (table.equals(StoreRecordSequenceHead.TABLE)) {
-            return head == null ? List.of() : List.of(new Row(table, StoreRecordSequenceHead.KEY, head.encode(), 0));
+    private static List<Row> exported(Tables tables, String table, @Nullable LatestStoreWritePosition head) {
+        if (table.equals(LatestStoreWritePosition.TABLE)) {
+            return head == null ? List.of() : List.of(new Row(table, LatestStoreWritePosition.KEY, head.encode(), 0));
         }
-        return table.equals(MembershipRows.TABLE) ? List.of() : tables.rows(table);
+        return table.equals(MembershipMetadataTable.TABLE) ? List.of() : tables.rows(table);
     }
 
     boolean exists() {
@@ -147,15 +147,15 @@ final class TableExportFile {
         }
 
         /**
-         * Returns whether {@code row} holds the position of the latest stored record ({@link StoreRecordSequenceHead})
+         * Returns whether {@code row} holds the position of the latest stored record ({@link LatestStoreWritePosition})
          * and an earlier import has already written it. If an import is repeated after a crash, it must skip this row;
          * otherwise the position would move backwards.
          */
         private static boolean isRestoredHead(Tables tables, Row row) {
-            StoreRecordSequenceHead exported =
-                    row.table().equals(StoreRecordSequenceHead.TABLE) ? StoreRecordSequenceHead.of(row) : null;
-            StoreRecordSequenceHead current =
-                    exported == null ? null : StoreRecordSequenceHead.of(tables.get(row.table(), row.key()));
+            LatestStoreWritePosition exported =
+                    row.table().equals(LatestStoreWritePosition.TABLE) ? LatestStoreWritePosition.of(row) : null;
+            LatestStoreWritePosition current =
+                    exported == null ? null : LatestStoreWritePosition.of(tables.get(row.table(), row.key()));
             return exported != null && current != null && current.history() == exported.history();
         }
     }

@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.pki.TrustBundle;
 import org.trestle.cluster.transport.TlsCredential;
@@ -29,7 +29,7 @@ public final class TrustBundleStore implements AutoCloseable {
     private final Tables tables;
     private final Supplier<@Nullable TlsCredential> serviceCredential;
     private final Supplier<@Nullable TlsCredential> nodeCredential;
-    private final Subscription watching;
+    private final ListenerRegistration watching;
     private volatile @Nullable TrustBundle bundle;
 
     public TrustBundleStore(
@@ -39,9 +39,9 @@ public final class TrustBundleStore implements AutoCloseable {
         this.tables = tables;
         this.serviceCredential = serviceCredential;
         this.nodeCredential = nodeCredential;
-        watching = tables.watch(MembershipRows.TABLE, (before, after) -> {
+        watching = tables.watch(MembershipMetadataTable.TABLE, (before, after) -> {
             Row row = after == null ? before : after;
-            if (row != null && row.key().equals(MembershipRows.TRUST)) {
+            if (row != null && row.key().equals(MembershipMetadataTable.TRUST)) {
                 bundle = after == null ? null : read(after);
             }
         });
@@ -60,11 +60,11 @@ public final class TrustBundleStore implements AutoCloseable {
         try {
             byte[] row = TrustBundle.parse(pem).encode();
             Change change = Change.of()
-                    .put(MembershipRows.TABLE, MembershipRows.TRUST, row)
+                    .put(MembershipMetadataTable.TABLE, MembershipMetadataTable.TRUST, row)
                     .build();
             return tables.commit(change).thenAccept(outcome -> {});
         } catch (IOException refusal) {
-            return StepRunner.refuse(FailureCauses.describe(refusal));
+            return MembershipStepRunner.refuse(FailureCauses.describe(refusal));
         }
     }
 

@@ -13,7 +13,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.membership.AdmissionProtocol;
-import org.trestle.cluster.membership.MembershipRows;
+import org.trestle.cluster.membership.MembershipMetadataTable;
 import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberRecord;
 
@@ -45,7 +45,7 @@ final class AddressBook {
 
     /** Returns the node's name and addresses, or null if they are unknown. */
     AdmissionProtocol.@Nullable Member find(NodeId node) {
-        for (MembershipRows.Joining joining : MembershipRows.joining(tables)) {
+        for (MembershipMetadataTable.Joining joining : MembershipMetadataTable.joining(tables)) {
             if (joining.id().equals(node)) {
                 return new AdmissionProtocol.Member(node, joining.name(), joining.cluster(), joining.client());
             }
@@ -71,7 +71,7 @@ final class AddressBook {
         if (!votes) {
             ids.addAll(fromFile.keySet());
         }
-        MembershipRows.joining(tables).forEach(joining -> ids.add(joining.id()));
+        MembershipMetadataTable.joining(tables).forEach(joining -> ids.add(joining.id()));
         List<AdmissionProtocol.Member> contacts = new ArrayList<>();
         for (NodeId id : ids) {
             AdmissionProtocol.Member member = find(id);

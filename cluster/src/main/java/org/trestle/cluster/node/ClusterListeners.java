@@ -7,10 +7,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterListener;
-import org.trestle.cluster.api.Election;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ObservedLeaderChange;
 
 /**
  * The cluster listeners, which stay registered when the node joins or leaves a cluster. A new listener first receives
@@ -19,12 +19,12 @@ import org.trestle.cluster.api.Subscription;
 final class ClusterListeners implements ClusterListener {
     private final List<ClusterListener> all = new CopyOnWriteArrayList<>();
     private final Map<NodeId, Running> running = new ConcurrentHashMap<>();
-    private volatile @Nullable Election latest;
+    private volatile @Nullable ObservedLeaderChange latest;
 
     private record Running(String name, long epoch) {}
 
-    Subscription add(ClusterListener listener) {
-        Election election = latest;
+    ListenerRegistration add(ClusterListener listener) {
+        ObservedLeaderChange election = latest;
         if (election != null) {
             listener.elected(election);
         }
@@ -34,7 +34,7 @@ final class ClusterListeners implements ClusterListener {
     }
 
     @Override
-    public void elected(Election election) {
+    public void elected(ObservedLeaderChange election) {
         latest = election;
         all.forEach(listener -> listener.elected(election));
     }

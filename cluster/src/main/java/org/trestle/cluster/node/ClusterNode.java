@@ -18,9 +18,10 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterListener;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.CommittedRecordSink;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.CommittedStoreWriteSink;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
@@ -28,14 +29,13 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.LogException;
+import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.membership.CrashPoint;
 import org.trestle.cluster.membership.MembershipCommands;
+import org.trestle.cluster.membership.MembershipMetadataTable;
 import org.trestle.cluster.membership.MembershipRecovery;
-import org.trestle.cluster.membership.MembershipRows;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.TlsCredential;
 
@@ -54,13 +54,16 @@ public final class ClusterNode implements Cluster, Membership {
 
     private final ClusterNodeDependencies components;
     private final Tables declaredTables;
-    private final LocalNodeOperations host;
+    private final LocalJoinLeaveOperations host;
     private final MembershipCommands commands;
     private final ExecutorService files;
     private volatile boolean closed;
 
     private ClusterNode(
-            ClusterNodeDependencies components, LocalNodeOperations host, ExecutorService files, CrashPoint crashes) {
+            ClusterNodeDependencies components,
+            LocalJoinLeaveOperations host,
+            ExecutorService files,
+            CrashPoint crashes) {
         this.components = components;
         this.declaredTables = components.tables().declaredOnly();
         this.host = host;
@@ -83,9 +86,9 @@ public final class ClusterNode implements Cluster, Membership {
             EventLoopGroup loops,
             EventLoop loop,
             Timers timers,
-            LogEngine engine,
+            ReplicatedLogFactory engine,
             MeterRegistry metrics,
-            CommittedRecordSink records) {
+            CommittedStoreWriteSink records) {
         return open(
                 settings,
                 loop,
@@ -101,18 +104,18 @@ public final class ClusterNode implements Cluster, Membership {
             ClusterSettings settings,
             EventLoop loop,
             Timers timers,
-            LogEngine engine,
+            ReplicatedLogFactory engine,
             MeterRegistry metrics,
             TransportFactory links,
             CrashPoint crashes,
-            CommittedRecordSink records) {
+            CommittedStoreWriteSink records) {
         ExecutorService files = Executors.newSingleThreadExecutor(task -> {
             Thread thread = new Thread(task, "cluster-files-" + settings.name());
             thread.setDaemon(true);
             return thread;
         });
-        LocalNodeOperations host =
-                new LocalNodeOperations(settings, loop, timers, engine, metrics, links, files, crashes, records);
+        LocalJoinLeaveOperations host =
+                new LocalJoinLeaveOperations(settings, loop, timers, engine, metrics, links, files, crashes, records);
         ClusterNode node = new ClusterNode(host.components(), host, files, crashes);
         CompletionStage<ClusterNode> opened = CompletableFuture.supplyAsync(() -> node.prepare(), files)
                 .thenCompose(host::start)
@@ -132,7 +135,7 @@ public final class ClusterNode implements Cluster, Membership {
                 : new LogException(cause.getMessage() == null ? cause.toString() : cause.getMessage(), cause);
     }
 
-    private LogEngine.Start prepare() {
+    private ReplicatedLogFactory.Start prepare() {
         try {
             return MembershipRecovery.prepare(components.settings().data(), components.timers(), host.random());
         } catch (IOException unusable) {
@@ -172,7 +175,7 @@ public final class ClusterNode implements Cluster, Membership {
             components
                     .tables()
                     .commit(Change.of()
-                            .put(MembershipRows.TABLE, MembershipRows.CA, caPem, Change.ABSENT)
+                            .put(MembershipMetadataTable.TABLE, MembershipMetadataTable.CA, caPem, Change.ABSENT)
                             .build())
                     .whenCompleteAsync(
                             (outcome, failure) -> {
@@ -232,7 +235,7 @@ public final class ClusterNode implements Cluster, Membership {
     }
 
     @Override
-    public Directory directory() {
+    public ClusterSessionDirectory directory() {
         return host.directory();
     }
 
@@ -252,7 +255,7 @@ public final class ClusterNode implements Cluster, Membership {
     }
 
     @Override
-    public Subscription observe(ClusterListener listener) {
+    public ListenerRegistration observe(ClusterListener listener) {
         return components.listeners().add(listener);
     }
 
@@ -272,7 +275,7 @@ public final class ClusterNode implements Cluster, Membership {
     }
 
     @Override
-    public Subscription onServing(Consumer<Boolean> listener) {
+    public ListenerRegistration onServing(Consumer<Boolean> listener) {
         return components.serving().listen(listener);
     }
 

@@ -3,8 +3,8 @@ package org.trestle.cluster.node;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
 import java.util.concurrent.Executor;
-import org.trestle.cluster.log.LogEngine;
-import org.trestle.cluster.membership.MembershipDirectories;
+import org.trestle.cluster.log.ReplicatedLogFactory;
+import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
 import org.trestle.cluster.membership.TrustBundleStore;
 import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberCommandSubmitter;
@@ -20,8 +20,8 @@ import org.trestle.cluster.time.Timers;
  */
 record ClusterNodeDependencies(
         ClusterSettings settings,
-        MembershipDirectories directories,
-        LogEngine engine,
+        ClusterDataDirectorySwitcher directories,
+        ReplicatedLogFactory engine,
         TransportFactory links,
         Timers timers,
         EventLoop loop,
@@ -34,5 +34,5 @@ record ClusterNodeDependencies(
         TrustBundleStore trust,
         DelegatingBus bus,
         DelegatingRpc rpc,
-        ServingState serving,
+        NodeAvailabilityTracker serving,
         ClusterListeners listeners) {}

@@ -18,7 +18,7 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.liveness.Liveness;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.membership.AdmissionProtocol;
-import org.trestle.cluster.membership.MembershipRows;
+import org.trestle.cluster.membership.MembershipMetadataTable;
 
 /** Builds the cluster status from this node's current knowledge, also when it has no quorum. */
 final class ClusterStatusBuilder {
@@ -31,7 +31,7 @@ final class ClusterStatusBuilder {
 
     static ClusterStatus of(
             ClusterNodeDependencies components,
-            @Nullable LocalMember localMember,
+            @Nullable LocalClusterMember localMember,
             NodeId self,
             @Nullable String notice) {
         if (localMember == null) {
@@ -41,7 +41,7 @@ final class ClusterStatusBuilder {
         }
         LogStatus log = localMember.log().status();
         List<Peer> peers = peers(components, localMember, log, self);
-        boolean clustered = MembershipRows.clustered(components.tables()) || peers.size() > 1;
+        boolean clustered = MembershipMetadataTable.clustered(components.tables()) || peers.size() > 1;
         return new ClusterStatus(
                 self,
                 clustered,
@@ -57,7 +57,7 @@ final class ClusterStatusBuilder {
     }
 
     private static NodeRole role(
-            ClusterNodeDependencies components, LocalMember localMember, LogStatus log, NodeId self) {
+            ClusterNodeDependencies components, LocalClusterMember localMember, LogStatus log, NodeId self) {
         boolean votes = log.members().stream().anyMatch(member -> member.id().equals(self) && member.voting());
         if (localMember.joining() && !votes) {
             return NodeRole.JOINING;
@@ -72,7 +72,7 @@ final class ClusterStatusBuilder {
     }
 
     private static List<Peer> peers(
-            ClusterNodeDependencies components, LocalMember localMember, LogStatus log, NodeId self) {
+            ClusterNodeDependencies components, LocalClusterMember localMember, LogStatus log, NodeId self) {
         Map<NodeId, Boolean> votes = new LinkedHashMap<>();
         log.members().forEach(member -> votes.put(member.id(), member.voting()));
         if (!votes.getOrDefault(self, false)) {
@@ -93,7 +93,7 @@ final class ClusterStatusBuilder {
         return new Peer(self, settings.name(), settings.cluster(), settings.client(), voting, true, Duration.ZERO);
     }
 
-    private static Peer peer(LocalMember localMember, NodeId id, boolean voting) {
+    private static Peer peer(LocalClusterMember localMember, NodeId id, boolean voting) {
         AdmissionProtocol.@Nullable Member member = localMember.addressBook().find(id);
         Liveness liveness = localMember.liveness();
         boolean up = liveness.up(id);

@@ -6,9 +6,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Election;
-import org.trestle.cluster.api.Election.StepDownReason;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.ObservedLeaderChange;
+import org.trestle.cluster.api.ObservedLeaderChange.StepDownReason;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.time.Timers;
 
@@ -17,7 +17,7 @@ final class LeaderTracker {
     private final Timers timers;
     private final NodeId self;
     private final BooleanSupplier wasPaused;
-    private final Consumer<Election> listener;
+    private final Consumer<ObservedLeaderChange> listener;
     private volatile ObservedLeader seen = new ObservedLeader(null, 0, 0, null);
 
     /** While there is no leader, the last time at which the previous one was known to lead; otherwise 0. */
@@ -30,7 +30,7 @@ final class LeaderTracker {
             @Nullable Instant at) {}
 
     /** @param wasPaused whether this process was paused recently */
-    LeaderTracker(Timers timers, NodeId self, BooleanSupplier wasPaused, Consumer<Election> listener) {
+    LeaderTracker(Timers timers, NodeId self, BooleanSupplier wasPaused, Consumer<ObservedLeaderChange> listener) {
         this.timers = timers;
         this.self = self;
         this.wasPaused = wasPaused;
@@ -62,7 +62,8 @@ final class LeaderTracker {
         seen = new ObservedLeader(leader, status.term(), nanos, now);
         Duration gap = former == null ? null : Duration.ofNanos(Math.max(0, nanos - lastLedNanos));
         lastLedNanos = 0;
-        listener.accept(new Election(now, status.term(), leader, former, gap, stepDownReason(before, status)));
+        listener.accept(
+                new ObservedLeaderChange(now, status.term(), leader, former, gap, stepDownReason(before, status)));
     }
 
     private @Nullable StepDownReason stepDownReason(ObservedLeader before, LogStatus status) {

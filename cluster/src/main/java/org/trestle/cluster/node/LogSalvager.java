@@ -9,9 +9,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.ReplicatedLog;
-import org.trestle.cluster.membership.MembershipDirectories;
+import org.trestle.cluster.log.ReplicatedLogFactory;
+import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
 
 /**
  * Rebuilds the replicated state from the local Raft log of a node that can no longer reach its cluster.
@@ -33,7 +33,7 @@ final class LogSalvager {
 
     /** Copies the Raft log and applies all entries of the copy. Must run on the executor for file I/O. */
     CompletionStage<Void> read() {
-        MembershipDirectories directories = components.directories();
+        ClusterDataDirectorySwitcher directories = components.directories();
         try {
             Files.createDirectories(directories.copy);
             copy(directories.current.resolve("log"), directories.copy);
@@ -45,8 +45,8 @@ final class LogSalvager {
                 .open(
                         self,
                         directories.copy,
-                        LogEngine.Start.ALONE,
-                        new IsolatedTransport(self, components.loop()),
+                        ReplicatedLogFactory.Start.ALONE,
+                        new NoOpPeerTransport(self, components.loop()),
                         components.state(),
                         components.settings().tuning(),
                         components.timers())

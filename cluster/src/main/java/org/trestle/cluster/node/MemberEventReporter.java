@@ -8,11 +8,11 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.liveness.Liveness;
 import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberRecord;
-import org.trestle.cluster.state.NodeListener;
+import org.trestle.cluster.state.MemberStatusListener;
 
 /** Reports when and why members start and stop serving, as this node observes it. */
 record MemberEventReporter(NodeId self, String name, ClusterState state, Liveness liveness, ClusterListener listener)
-        implements NodeListener {
+        implements MemberStatusListener {
 
     @Override
     public void up(MemberRecord member, long epoch) {

@@ -3,16 +3,16 @@ package org.trestle.cluster.node;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.StateUsage;
+import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 
 /** Logs once when the replicated state is nearly full, and again when it has room. Single-threaded. */
 final class StateNearlyFullLogger {
     private static final Logger LOG = LoggerFactory.getLogger(StateNearlyFullLogger.class);
 
-    private final Supplier<StateUsage> state;
+    private final Supplier<ReplicatedStateMemoryUsage> state;
     private boolean raised;
 
-    StateNearlyFullLogger(Supplier<StateUsage> state) {
+    StateNearlyFullLogger(Supplier<ReplicatedStateMemoryUsage> state) {
         this.state = state;
     }
 
@@ -21,7 +21,7 @@ final class StateNearlyFullLogger {
      * batch.
      */
     void check() {
-        StateUsage use = state.get();
+        ReplicatedStateMemoryUsage use = state.get();
         if (use.alarm() == raised) {
             return;
         }

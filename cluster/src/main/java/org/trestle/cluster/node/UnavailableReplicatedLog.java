@@ -6,8 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
 
@@ -40,7 +40,7 @@ final class UnavailableReplicatedLog implements ReplicatedLog {
     }
 
     @Override
-    public Subscription onChange(Consumer<LogStatus> listener) {
+    public ListenerRegistration onChange(Consumer<LogStatus> listener) {
         return () -> {};
     }
 

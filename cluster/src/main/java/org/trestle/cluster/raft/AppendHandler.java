@@ -20,7 +20,7 @@ final class AppendHandler {
     private final QuorumContactTracker clock;
     private final Runnable leaderHeard;
     private final FlushedIndexFile synced;
-    private final LogReaders readers;
+    private final AtomixLogReaderRegistry readers;
     private final Timers timers;
     private long matchedTerm;
     private long matched;
@@ -34,7 +34,7 @@ final class AppendHandler {
             QuorumContactTracker clock,
             Runnable leaderHeard,
             FlushedIndexFile synced,
-            LogReaders readers) {}
+            AtomixLogReaderRegistry readers) {}
 
     AppendHandler(Dependencies dependencies, Timers timers) {
         this.raft = dependencies.raft();

@@ -25,14 +25,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.log.DiskFullNotice;
-import org.trestle.cluster.log.LogEngine.Start;
+import org.trestle.cluster.log.DiskFullPeerNotifier;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.log.ReplicatedLog;
+import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
@@ -53,20 +53,20 @@ final class AtomixLog implements ReplicatedLog {
     private final DeduplicatingStateMachine replica;
     private final RaftMessageSender link;
     private final RaftContext raft;
-    private final LogReaders readers;
+    private final AtomixLogReaderRegistry readers;
     private final RaftRolePeriodicTasks maintenance;
     private final AppendHandler appends;
     private final LeadershipAvoidance avoidance;
     private final LeadershipTransfer leadershipTransfer;
     private final PreVotePolicy preVotes;
-    private final RaftHandler handler;
+    private final RaftMessageDispatcher handler;
     private final DiskSpaceGuard space;
     private final CommitNotifier commitNotifier;
     private final LogStatusBuilder view;
     private final CommandBatcher batcher;
     private final RaftClientSession session;
     private final MembershipChange membership;
-    private final Subscription refusals;
+    private final ListenerRegistration refusals;
     private volatile boolean closed;
     private boolean settledReported;
     private @Nullable Scheduled checkTimer;
@@ -79,13 +79,13 @@ final class AtomixLog implements ReplicatedLog {
             StateMachine stateMachine,
             LogTuning tuning,
             Timers timers,
-            AtomixEngine.Options options) {}
+            AtomixLogFactory.Options options) {}
 
     AtomixLog(Settings settings) throws LogException {
         this.settings = settings;
         this.timers = settings.timers();
         this.self = MemberIds.member(settings.self());
-        AtomixEngine.Options options = settings.options();
+        AtomixLogFactory.Options options = settings.options();
         Path path = settings.directory().path();
         PeerTransport control = settings.transport().control();
         backoff = new ElectionBackoff(settings.tuning());
@@ -100,11 +100,11 @@ final class AtomixLog implements ReplicatedLog {
                 usable == null ? () -> path.toFile().getUsableSpace() : usable,
                 (long) options.segmentBytes() * RESERVED_SEGMENTS,
                 timers,
-                why -> DiskFullNotice.send(
+                why -> DiskFullPeerNotifier.send(
                         control,
                         status().members().stream().map(LogStatus.Member::id).toList(),
                         () -> options.halt().halt(why)));
-        StateMachineType type = new StateMachineType(replica);
+        AtomixStateMachineType type = new AtomixStateMachineType(replica);
         avoidance = new LeadershipAvoidance(settings.tuning().election());
         raft = RaftContextFactory.context(settings, self, new RaftProtocolAdapter(this::send), type, this::committed);
         commitNotifier = new CommitNotifier(raft, control, timers);
@@ -113,7 +113,7 @@ final class AtomixLog implements ReplicatedLog {
         maintenance = RaftRolePeriodicTasks.of(
                 raft, clock, timers, lightweightHeartbeats, settings.tuning().heartbeatInterval());
         RaftSafetyGuards guards = new RaftSafetyGuards(raft);
-        readers = new LogReaders(raft);
+        readers = new AtomixLogReaderRegistry(raft);
         appends = new AppendHandler(
                 new AppendHandler.Dependencies(
                         raft,
@@ -125,9 +125,9 @@ final class AtomixLog implements ReplicatedLog {
                 timers);
         leadershipTransfer = new LeadershipTransfer(raft, link, clock, timers, avoidance);
         preVotes = new PreVotePolicy(raft, guards, clock, timers, abandoned, settings.tuning());
-        handler = new RaftHandler(
+        handler = new RaftMessageDispatcher(
                 raft,
-                new RaftHandler.Dependencies(
+                new RaftMessageDispatcher.Dependencies(
                         appends,
                         commitNotifier,
                         preVotes,
@@ -239,7 +239,7 @@ final class AtomixLog implements ReplicatedLog {
         raft.getCluster().getMembers().stream()
                 .map(RaftMember::memberId)
                 .filter(member -> !member.equals(self))
-                .forEach(member -> link.request(member, RaftHandler.MEMBER_STARTED));
+                .forEach(member -> link.request(member, RaftMessageDispatcher.MEMBER_STARTED));
     }
 
     private CompletionStage<byte[]> receive(NodeId from, byte[] body) {
@@ -413,7 +413,7 @@ final class AtomixLog implements ReplicatedLog {
     }
 
     @Override
-    public Subscription onChange(Consumer<LogStatus> listener) {
+    public ListenerRegistration onChange(Consumer<LogStatus> listener) {
         listeners.add(listener);
         return () -> listeners.remove(listener);
     }

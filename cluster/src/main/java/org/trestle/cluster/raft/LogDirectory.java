@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.log.LogEngine.Start;
 import org.trestle.cluster.log.LogException;
+import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 
 /** The directory of one node's log. Verifies that it belongs to this node and locks it against other processes. */
 final class LogDirectory {
@@ -74,7 +74,7 @@ final class LogDirectory {
             throws LogException, IOException {
         boolean usable = false;
         try {
-            AsciiFileNames.plain(path);
+            LogFileNameNormalizer.plain(path);
             LogDirectory directory = new LogDirectory(path, lockFile, LogVerifier.run(path, entryBytes));
             usable = true;
             return directory;

@@ -16,7 +16,7 @@ import org.trestle.cluster.time.Timers;
  */
 record LogStatusBuilder(
         RaftContext raft,
-        RaftHandler handler,
+        RaftMessageDispatcher handler,
         QuorumContactTracker clock,
         DeduplicatingStateMachine replica,
         RaftMessageSender link,

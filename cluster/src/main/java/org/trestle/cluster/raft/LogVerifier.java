@@ -64,7 +64,7 @@ final class LogVerifier {
 
     private Found check() throws LogException, IOException {
         long snapshot = snapshot();
-        List<SegmentScan> segments = segments();
+        List<LogSegmentScanner> segments = segments();
         if (segments.isEmpty()) {
             if (snapshot > 0 || FlushedIndexFile.read(directory) > 0 || term() > 0) {
                 throw new LogException(
@@ -72,7 +72,7 @@ final class LogVerifier {
             }
             return new Found(0, null);
         }
-        SegmentScan head = segments.get(0);
+        LogSegmentScanner head = segments.get(0);
         if (head.first > snapshot + 1) {
             throw new LogException(head.file + " begins with entry " + head.first + ", and entries " + (snapshot + 1)
                     + " to " + (head.first - 1) + " are missing." + ADVICE);
@@ -80,28 +80,28 @@ final class LogVerifier {
         for (int i = 0; i + 1 < segments.size(); i++) {
             closed(segments.get(i), segments.get(i + 1));
         }
-        SegmentScan newest = segments.get(segments.size() - 1);
+        LogSegmentScanner newest = segments.get(segments.size() - 1);
         newest(newest);
         meta(segments.stream().mapToLong(segment -> segment.lastTerm).max().orElse(0));
         storedConfiguration();
         Configuration configuration = null;
-        for (SegmentScan segment : segments) {
+        for (LogSegmentScanner segment : segments) {
             configuration = segment.configuration == null ? configuration : segment.configuration;
         }
         return new Found(newest.last, configuration);
     }
 
-    private List<SegmentScan> segments() throws LogException, IOException {
+    private List<LogSegmentScanner> segments() throws LogException, IOException {
         List<Path> files = files(name -> name.matches(LogDirectory.PREFIX + "-[0-9]+\\.log"));
-        List<SegmentScan> segments = new ArrayList<>();
+        List<LogSegmentScanner> segments = new ArrayList<>();
         for (Path file : files) {
             boolean newest = file.equals(files.get(files.size() - 1));
             boolean needed = files.size() == 1 && FlushedIndexFile.read(directory) > 0;
-            if (newest && !needed && SegmentScan.isNeverWritten(file)) {
+            if (newest && !needed && LogSegmentScanner.isNeverWritten(file)) {
                 LOG.warn("{} was never written to (it was made just before a crash); it is deleted", file);
                 Files.delete(file);
             } else {
-                segments.add(SegmentScan.of(file, entryBytes));
+                segments.add(LogSegmentScanner.of(file, entryBytes));
             }
         }
         segments.sort(Comparator.comparingLong(segment -> segment.first));
@@ -124,13 +124,13 @@ final class LogVerifier {
     private long snapshot() throws LogException, IOException {
         long newest = 0;
         for (Path file : files(name -> name.endsWith(".snapshot"))) {
-            SnapshotScan scan = SnapshotScan.of(file);
+            SnapshotFileVerifier scan = SnapshotFileVerifier.of(file);
             newest = scan.complete ? Math.max(newest, scan.index) : newest;
         }
         return newest;
     }
 
-    private void closed(SegmentScan segment, SegmentScan next) throws LogException {
+    private void closed(LogSegmentScanner segment, LogSegmentScanner next) throws LogException {
         if (segment.last + 1 == next.first) {
             return;
         }
@@ -141,7 +141,7 @@ final class LogVerifier {
                 + ", but " + next.file + " begins with entry " + next.first + "." + ADVICE);
     }
 
-    private void newest(SegmentScan segment) throws LogException, IOException {
+    private void newest(LogSegmentScanner segment) throws LogException, IOException {
         long synced = FlushedIndexFile.read(directory);
         if (segment.resumesAt > 0 || (!segment.clean && segment.last < synced)) {
             throw damaged(segment);
@@ -165,7 +165,7 @@ final class LogVerifier {
         }
     }
 
-    private static LogException damaged(SegmentScan segment) {
+    private static LogException damaged(LogSegmentScanner segment) {
         return new LogException(segment.file + " is damaged at position " + segment.end + ": entry "
                 + (segment.last + 1) + " cannot be read." + ADVICE);
     }

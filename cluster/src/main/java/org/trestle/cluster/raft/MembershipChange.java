@@ -185,7 +185,7 @@ final class MembershipChange {
                 later(this::step);
                 return;
             }
-            link.request(leader.memberId(), RaftHandler.VOTERS)
+            link.request(leader.memberId(), RaftMessageDispatcher.VOTERS)
                     .whenCompleteAsync(
                             (envelope, error) -> {
                                 if (error != null || !(envelope.message() instanceof String voters)) {

@@ -46,7 +46,7 @@ final class RaftClientSession {
     private final RaftMessageSender link;
     private final AppendHandler appends;
     private final Timers timers;
-    private final StateMachineType type;
+    private final AtomixStateMachineType type;
     private final Duration timeout;
     private final LongConsumer firstOpened;
     private long session;
@@ -71,7 +71,7 @@ final class RaftClientSession {
             RaftContext raft,
             RaftMessageSender link,
             AppendHandler appends,
-            StateMachineType type,
+            AtomixStateMachineType type,
             Duration timeout,
             Timers timers,
             LongConsumer firstOpened) {
@@ -135,9 +135,9 @@ final class RaftClientSession {
     private void open(long number, MemberId leader) {
         OpenSessionRequest request = OpenSessionRequest.builder()
                 .withMemberId(raft.getCluster().getMember().memberId())
-                .withServiceName(StateMachineType.SERVICE)
+                .withServiceName(AtomixStateMachineType.SERVICE)
                 .withServiceType(type)
-                .withServiceConfig(StateMachineType.emptyConfig())
+                .withServiceConfig(AtomixStateMachineType.emptyConfig())
                 .withReadConsistency(ReadConsistency.SEQUENTIAL)
                 .withMinTimeout(timeout.toMillis())
                 .withMaxTimeout(timeout.toMillis())

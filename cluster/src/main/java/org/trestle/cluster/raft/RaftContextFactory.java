@@ -43,11 +43,11 @@ final class RaftContextFactory {
             AtomixLog.Settings settings,
             MemberId self,
             RaftServerProtocol net,
-            StateMachineType type,
+            AtomixStateMachineType type,
             Runnable committed)
             throws LogException {
         Path path = settings.directory().path();
-        AtomixEngine.Options options = settings.options();
+        AtomixLogFactory.Options options = settings.options();
         try {
             RaftStorage storage = RaftStorage.builder()
                     .withPrefix(LogDirectory.PREFIX)

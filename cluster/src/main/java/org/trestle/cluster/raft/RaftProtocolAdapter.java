@@ -44,7 +44,7 @@ import java.util.function.Function;
 
 /**
  * Implements Atomix's protocol interface for outgoing messages only. The methods that register handlers do nothing,
- * because {@link RaftHandler} dispatches incoming messages itself. The methods that publish or reset session events
+ * because {@link RaftMessageDispatcher} dispatches incoming messages itself. The methods that publish or reset session events
  * also do nothing, because Trestle's Raft sessions have no events.
  */
 final class RaftProtocolAdapter implements RaftServerProtocol {

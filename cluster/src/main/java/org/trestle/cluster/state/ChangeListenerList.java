@@ -4,7 +4,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ListenerRegistration;
 
 /**
  * The listeners for one kind of change. A listener that throws is logged once, stays registered, and does not affect
@@ -24,7 +24,7 @@ final class ChangeListenerList<L> {
 
     private final CopyOnWriteArrayList<Entry<L>> entries = new CopyOnWriteArrayList<>();
 
-    Subscription add(L listener) {
+    ListenerRegistration add(L listener) {
         Entry<L> entry = new Entry<>(listener);
         entries.add(entry);
         return () -> entries.remove(entry);

@@ -22,15 +22,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.CommittedRecordSink;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.CommittedStoreWriteSink;
+import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
 import org.trestle.cluster.api.StateFingerprint;
-import org.trestle.cluster.api.StateUsage;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.cluster.log.StateMachine;
 
@@ -43,13 +43,13 @@ public final class ClusterState implements StateMachine {
     private static final Logger log = LoggerFactory.getLogger(ClusterState.class);
 
     private final Object applying = new Object();
-    private final StateBudget budget = new StateBudget();
+    private final ReplicatedStateMemoryBudget budget = new ReplicatedStateMemoryBudget();
     private final CommitLatency commitLatency = new CommitLatency();
     private final ReplicatedTableState tables = new ReplicatedTableState(budget);
     private final SessionDirectoryState sessions = new SessionDirectoryState(budget);
     private final MemberEpochState nodes = new MemberEpochState();
     private final ChangeListenerList<Runnable> settled = new ChangeListenerList<>();
-    private final RecordSequencer records = new RecordSequencer(tables);
+    private final StoreWriteSequencer records = new StoreWriteSequencer(tables);
     private final FeatureLevel.LowestCache lowestLevel = new FeatureLevel.LowestCache();
     private final long heap;
     private volatile long appliedIndex;
@@ -87,7 +87,7 @@ public final class ClusterState implements StateMachine {
     private StateMachineResult run(long index, Command command) {
         if (command instanceof Command.Write write) {
             StateMachineResult reply = tables.apply(index, write.change());
-            if (StateBudget.writesMemberRows(write.change())) {
+            if (ReplicatedStateMemoryBudget.writesMemberRows(write.change())) {
                 limit();
             }
             return reply;
@@ -101,12 +101,12 @@ public final class ClusterState implements StateMachine {
                 return deposed(index);
             }
             StateMachineResult reply = records.apply(index, write);
-            if (StateBudget.writesMemberRows(write.change())) {
+            if (ReplicatedStateMemoryBudget.writesMemberRows(write.change())) {
                 limit();
             }
             return reply;
         } else if (command instanceof Command.WriteStaged staged) {
-            StateMachineResult reply = StagedChange.apply(index, staged, tables);
+            StateMachineResult reply = StagedTableChangeApplier.apply(index, staged, tables);
             budget.level(level());
             records.level(level());
             return reply;
@@ -174,7 +174,8 @@ public final class ClusterState implements StateMachine {
      * Returns the standby that takes over the sessions of a node whose epoch has ended, or null if the sessions end.
      */
     private @Nullable NodeId standbyOf(NodeId node) {
-        Standby standbyOf = StandbySelector.read(tables.table(StateBudget.TABLE).get(StandbySelector.key(node)));
+        Standby standbyOf = StandbySelector.read(
+                tables.table(ReplicatedStateMemoryBudget.TABLE).get(StandbySelector.key(node)));
         return standbyOf != null
                         && level() >= FeatureLevel.STANDBY
                         && !standbyOf.node().equals(node)
@@ -186,7 +187,7 @@ public final class ClusterState implements StateMachine {
     }
 
     private void limit() {
-        budget.limit(nodes.members(), tables.table(StateBudget.TABLE));
+        budget.limit(nodes.members(), tables.table(ReplicatedStateMemoryBudget.TABLE));
         budget.level(level());
         records.level(level());
     }
@@ -195,7 +196,7 @@ public final class ClusterState implements StateMachine {
      * Sets the receiver of the records (bulk data that is stored outside the replicated state) in committed changes.
      * Call before the log is opened.
      */
-    public void recordSink(CommittedRecordSink sink) {
+    public void recordSink(CommittedStoreWriteSink sink) {
         records.sink(sink);
     }
 
@@ -204,21 +205,21 @@ public final class ClusterState implements StateMachine {
      * it leaves its cluster. Records are bulk data that is stored outside the replicated state. Returns null if no
      * record has been committed yet. May block.
      */
-    public @Nullable StoreRecordSequenceHead forkRecords(long history) throws IOException {
-        StoreRecordSequenceHead current;
+    public @Nullable LatestStoreWritePosition forkRecords(long history) throws IOException {
+        LatestStoreWritePosition current;
         synchronized (applying) {
-            current = StoreRecordSequenceHead.of(
-                    tables.table(StoreRecordSequenceHead.TABLE).get(StoreRecordSequenceHead.KEY));
+            current = LatestStoreWritePosition.of(
+                    tables.table(LatestStoreWritePosition.TABLE).get(LatestStoreWritePosition.KEY));
         }
         if (current == null) {
             return null;
         }
-        StoreRecordSequenceHead next = current.fork(history);
+        LatestStoreWritePosition next = current.fork(history);
         records.sink().forking(current, next);
         return next;
     }
 
-    RecordSequencer records() {
+    StoreWriteSequencer records() {
         return records;
     }
 
@@ -233,13 +234,13 @@ public final class ClusterState implements StateMachine {
     }
 
     /** Returns the size and the limit of the state. Thread-safe. */
-    public StateUsage use() {
+    public ReplicatedStateMemoryUsage use() {
         return budget.use();
     }
 
     /** Returns the feature level that all members support; see {@link FeatureLevel}. Thread-safe. */
     public int level() {
-        return lowestLevel.get(nodes.members(), tables.table(StateBudget.TABLE));
+        return lowestLevel.get(nodes.members(), tables.table(ReplicatedStateMemoryBudget.TABLE));
     }
 
     /**
@@ -247,22 +248,25 @@ public final class ClusterState implements StateMachine {
      * removed members. Returns null if all these rows are already up to date.
      */
     public @Nullable Change memberRowsChange(NodeId member, long bytes) {
-        SortedRows rows = tables.table(StateBudget.TABLE);
-        Row known = rows.get(StateBudget.key(member));
+        SortedRows rows = tables.table(ReplicatedStateMemoryBudget.TABLE);
+        Row known = rows.get(ReplicatedStateMemoryBudget.key(member));
         Change.Builder change = Change.of();
-        boolean changed = known == null || !Arrays.equals(known.value(), StateBudget.row(bytes));
+        boolean changed = known == null || !Arrays.equals(known.value(), ReplicatedStateMemoryBudget.row(bytes));
         if (changed) {
-            change.put(StateBudget.TABLE, StateBudget.key(member), StateBudget.row(bytes));
+            change.put(
+                    ReplicatedStateMemoryBudget.TABLE,
+                    ReplicatedStateMemoryBudget.key(member),
+                    ReplicatedStateMemoryBudget.row(bytes));
         }
         changed |= FeatureLevel.record(change, rows, member, FeatureLevel.CURRENT);
         for (NodeId gone : nodes.removed()) {
             for (String key : List.of(
-                    StateBudget.key(gone),
+                    ReplicatedStateMemoryBudget.key(gone),
                     FeatureLevel.key(gone),
                     StandbySelector.key(gone),
                     StandbySelector.acceptsReplicasKey(gone))) {
                 if (rows.get(key) != null) {
-                    change.delete(StateBudget.TABLE, key);
+                    change.delete(ReplicatedStateMemoryBudget.TABLE, key);
                     changed = true;
                 }
             }
@@ -408,11 +412,11 @@ public final class ClusterState implements StateMachine {
         return nodes;
     }
 
-    public Subscription onNodes(NodeListener listener) {
+    public ListenerRegistration onNodes(MemberStatusListener listener) {
         return nodes.listeners.add(listener);
     }
 
-    StateBudget budget() {
+    ReplicatedStateMemoryBudget budget() {
         return budget;
     }
 
@@ -434,15 +438,15 @@ public final class ClusterState implements StateMachine {
         return sessions;
     }
 
-    Subscription watch(String table, BiConsumer<@Nullable Row, @Nullable Row> watcher) {
+    ListenerRegistration watch(String table, BiConsumer<@Nullable Row, @Nullable Row> watcher) {
         return tables.watch(table, watcher);
     }
 
-    Subscription onBatchApplied(Runnable task) {
+    ListenerRegistration onBatchApplied(Runnable task) {
         return settled.add(task);
     }
 
-    Subscription listen(Directory.Listener listener) {
+    ListenerRegistration listen(ClusterSessionDirectory.Listener listener) {
         return sessions.listeners.add(listener);
     }
 }

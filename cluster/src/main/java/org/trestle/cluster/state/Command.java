@@ -29,7 +29,7 @@ sealed interface Command {
         }
     }
 
-    /** Atomically applies a change whose {@code pieces} are stored in {@link StagedChange#TABLE}. */
+    /** Atomically applies a change whose {@code pieces} are stored in {@link StagedTableChangeApplier#TABLE}. */
     record WriteStaged(String name, int pieces) implements Command {}
 
     record Bind(NodeId node, long epoch, String account, String resource, String session, byte[] attributes)

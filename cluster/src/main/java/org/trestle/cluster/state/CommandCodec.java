@@ -11,8 +11,8 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.state.StateEncoding.MalformedException;
 
 /**
@@ -166,7 +166,7 @@ final class CommandCodec {
         NodeId node = kind == WRITE ? null : StateEncoding.node(in);
         long epoch = kind == WRITE ? 0 : epoch(in);
         List<Change.Op> ops = change(in).ops();
-        byte[] seed = StateEncoding.bytes(in, StoreRecordSequenceHead.SEED_BYTES);
+        byte[] seed = StateEncoding.bytes(in, LatestStoreWritePosition.SEED_BYTES);
         long time = StateEncoding.number(in, Long.MAX_VALUE);
         List<byte[]> records = new ArrayList<>();
         for (int left = StateEncoding.count(in, StateLimits.CHANGE_OPS); left > 0; left--) {

@@ -40,7 +40,10 @@ final class FeatureLevel {
         if (of(rows.get(key(member))) == level) {
             return false;
         }
-        change.put(StateBudget.TABLE, key(member), Integer.toString(level).getBytes(StandardCharsets.US_ASCII));
+        change.put(
+                ReplicatedStateMemoryBudget.TABLE,
+                key(member),
+                Integer.toString(level).getBytes(StandardCharsets.US_ASCII));
         return true;
     }
 

@@ -35,7 +35,7 @@ final class MemberEpochState implements NodeEpochs {
 
     private final Map<NodeId, NodeRecord> records = new ConcurrentHashMap<>();
     private volatile List<MemberRecord> members = List.of();
-    final ChangeListenerList<NodeListener> listeners = new ChangeListenerList<>();
+    final ChangeListenerList<MemberStatusListener> listeners = new ChangeListenerList<>();
 
     /**
      * The effect of a log entry that declares a node up, lost or removed. Listeners are notified of it after all views

@@ -15,15 +15,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 
 /**
  * The replicated tables, stored as one immutable map of trees that each change replaces. One thread writes; any thread
  * may read.
  */
 final class ReplicatedTableState {
-    private final StateBudget budget;
+    private final ReplicatedStateMemoryBudget budget;
     private volatile Map<String, SortedRows> tables = Map.of();
     private long rows;
     private long bytes;
@@ -34,7 +34,7 @@ final class ReplicatedTableState {
     private record Difference(
             String table, @Nullable Row before, @Nullable Row after) {}
 
-    ReplicatedTableState(StateBudget budget) {
+    ReplicatedTableState(ReplicatedStateMemoryBudget budget) {
         this.budget = budget;
     }
 
@@ -46,7 +46,7 @@ final class ReplicatedTableState {
         return tables.getOrDefault(name, SortedRows.EMPTY);
     }
 
-    Subscription watch(String table, BiConsumer<@Nullable Row, @Nullable Row> watcher) {
+    ListenerRegistration watch(String table, BiConsumer<@Nullable Row, @Nullable Row> watcher) {
         return watchers.computeIfAbsent(table, name -> new ChangeListenerList<>())
                 .add(watcher);
     }

@@ -8,9 +8,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory.Cause;
+import org.trestle.cluster.api.ClusterSessionDirectory.Listener;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory.Cause;
-import org.trestle.cluster.api.Directory.Listener;
 import org.trestle.cluster.api.NodeId;
 
 /**

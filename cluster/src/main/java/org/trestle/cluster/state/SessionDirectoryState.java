@@ -13,9 +13,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory.Cause;
+import org.trestle.cluster.api.ClusterSessionDirectory.Listener;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory.Cause;
-import org.trestle.cluster.api.Directory.Listener;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.StateMachineResult.Status;
 
@@ -33,7 +33,7 @@ final class SessionDirectoryState {
     /** Connections of a component, newest first; no empty lists. */
     private final Map<String, List<ComponentConnectionEntry>> components = new ConcurrentHashMap<>();
 
-    private final StateBudget budget;
+    private final ReplicatedStateMemoryBudget budget;
     private final AtomicInteger size = new AtomicInteger();
     private int connections;
     final ChangeListenerList<Listener> listeners = new ChangeListenerList<>();
@@ -43,7 +43,7 @@ final class SessionDirectoryState {
         static final Content NONE = new Content(List.of(), List.of());
     }
 
-    SessionDirectoryState(StateBudget budget) {
+    SessionDirectoryState(ReplicatedStateMemoryBudget budget) {
         this.budget = budget;
     }
 

@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.StateUsage;
 import org.trestle.cluster.state.StateEncoding.MalformedException;
 
 /** The serialized form of the whole state machine. Equal states produce equal bytes, regardless of their history. */
@@ -87,8 +87,8 @@ record Snapshot(
             MemoryCounter memory = new MemoryCounter(StateHeapEstimator.loadable(heap));
             Map<String, SortedRows> tables = tables(in, known, memory);
             if (!memory.withinLimit()) {
-                throw new IOException("the replicated state takes " + StateUsage.mebibytes(memory.used)
-                        + " of memory, and this node may use " + StateUsage.mebibytes(heap)
+                throw new IOException("the replicated state takes " + ReplicatedStateMemoryUsage.mebibytes(memory.used)
+                        + " of memory, and this node may use " + ReplicatedStateMemoryUsage.mebibytes(heap)
                         + " for everything: start it with TRESTLE_JAVA_OPTS=-Xmx"
                         + (StateHeapEstimator.heapFor(memory.used) >> 20)
                         + "m or more");

@@ -10,10 +10,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StandbyAssignment;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 
 /**
@@ -37,7 +37,7 @@ public final class StandbySelector implements StandbyAssignment {
         this.state = state;
         this.tables = tables;
         this.self = self;
-        state.onNodes(new NodeListener() {
+        state.onNodes(new MemberStatusListener() {
             @Override
             public void up(MemberRecord member, long epoch) {
                 choose();
@@ -53,7 +53,7 @@ public final class StandbySelector implements StandbyAssignment {
                 choose();
             }
         });
-        state.watch(StateBudget.TABLE, (before, after) -> choose());
+        state.watch(ReplicatedStateMemoryBudget.TABLE, (before, after) -> choose());
     }
 
     static String key(NodeId node) {
@@ -113,7 +113,7 @@ public final class StandbySelector implements StandbyAssignment {
      * earlier release makes no such announcement and is assumed to accept them.
      */
     private boolean acceptsReplicas(NodeId node) {
-        SortedRows rows = state.tables().table(StateBudget.TABLE);
+        SortedRows rows = state.tables().table(ReplicatedStateMemoryBudget.TABLE);
         return state.epochs().up(node)
                 && (FeatureLevel.of(rows.get(FeatureLevel.key(node))) < Cluster.LEVEL_DURABLE_STANDBY
                         || current(node).equals(read(rows.get(acceptsReplicasKey(node)))));
@@ -124,7 +124,7 @@ public final class StandbySelector implements StandbyAssignment {
     }
 
     @Override
-    public Subscription onStandbyChange(Consumer<@Nullable Standby> listener) {
+    public ListenerRegistration onStandbyChange(Consumer<@Nullable Standby> listener) {
         synchronized (choosing) {
             listener.accept(standby);
             return listeners.add(listener);
@@ -133,19 +133,19 @@ public final class StandbySelector implements StandbyAssignment {
 
     @Override
     public CompletionStage<Void> confirmStandby(Standby known) {
-        return commit(Change.of().put(StateBudget.TABLE, key(self.get()), row(known)));
+        return commit(Change.of().put(ReplicatedStateMemoryBudget.TABLE, key(self.get()), row(known)));
     }
 
     @Override
     public CompletionStage<Void> setAcceptsReplicas(boolean now) {
         Standby own = current(self.get());
         if (now) {
-            return commit(Change.of().put(StateBudget.TABLE, acceptsReplicasKey(own.node()), row(own)));
+            return commit(Change.of().put(ReplicatedStateMemoryBudget.TABLE, acceptsReplicasKey(own.node()), row(own)));
         }
-        Change.Builder change = Change.of().delete(StateBudget.TABLE, acceptsReplicasKey(own.node()));
-        for (Row each : tables.rows(StateBudget.TABLE, PREFIX)) {
+        Change.Builder change = Change.of().delete(ReplicatedStateMemoryBudget.TABLE, acceptsReplicasKey(own.node()));
+        for (Row each : tables.rows(ReplicatedStateMemoryBudget.TABLE, PREFIX)) {
             if (own.equals(read(each))) {
-                change.delete(StateBudget.TABLE, each.key());
+                change.delete(ReplicatedStateMemoryBudget.TABLE, each.key());
             }
         }
         return commit(change);
@@ -166,7 +166,8 @@ public final class StandbySelector implements StandbyAssignment {
     }
 
     private boolean hasStandby(NodeId node, List<NodeId> among) {
-        Standby standby = read(state.tables().table(StateBudget.TABLE).get(key(node)));
+        Standby standby =
+                read(state.tables().table(ReplicatedStateMemoryBudget.TABLE).get(key(node)));
         return standby != null && among.contains(standby.node()) && standby.equals(current(standby.node()));
     }
 

@@ -10,15 +10,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.StateUsage;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
 import org.trestle.cluster.log.ReplicatedLog;
 
 /**
@@ -99,7 +99,7 @@ public final class StateMachineTables implements Tables {
     public CompletionStage<Void> stage(String name, int number, Change piece) {
         checkDeclared(piece);
         CompletionStage<Void> done = CompletableFuture.completedFuture(null);
-        for (Change part : StagedChange.put(name, number, piece)) {
+        for (Change part : StagedTableChangeApplier.put(name, number, piece)) {
             done = done.thenCompose(before -> commit(part)).thenAccept(there -> {});
         }
         return done;
@@ -145,12 +145,12 @@ public final class StateMachineTables implements Tables {
     }
 
     @Override
-    public StateUsage.Part use(Resource share) {
+    public ReplicatedStateMemoryUsage.Part use(LimitedResource share) {
         return state.budget().use(share);
     }
 
     @Override
-    public boolean admits(Resource share, Priority priority) {
+    public boolean admits(LimitedResource share, Priority priority) {
         return state.budget().admits(share, priority);
     }
 
@@ -160,7 +160,7 @@ public final class StateMachineTables implements Tables {
     }
 
     @Override
-    public Subscription watch(String table, BiConsumer<@Nullable Row, @Nullable Row> listener) {
+    public ListenerRegistration watch(String table, BiConsumer<@Nullable Row, @Nullable Row> listener) {
         return state.watch(table, listener);
     }
 
@@ -170,7 +170,7 @@ public final class StateMachineTables implements Tables {
     }
 
     @Override
-    public Subscription onBatchApplied(Runnable task) {
+    public ListenerRegistration onBatchApplied(Runnable task) {
         return state.onBatchApplied(task);
     }
 

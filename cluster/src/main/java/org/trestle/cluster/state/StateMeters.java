@@ -5,8 +5,8 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
-import org.trestle.cluster.budget.Budget;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.ResourceBudget;
 
 /**
  * Publishes the size and limit of the replicated state and of each {@link StateQuotaCategory} as a budget, which gives them
@@ -23,15 +23,18 @@ public final class StateMeters {
      */
     public static void register(ClusterState state, MeterRegistry registry, BooleanSupplier serving) {
         state.commitLatency().publish(registry);
-        StateBudget budget = state.budget();
-        Budget.observe(
-                Resource.STATE, () -> budget.use().bytes(), () -> budget.use().limit(), registry);
-        Map<Resource, Counter> refusals = new EnumMap<>(Resource.class);
+        ReplicatedStateMemoryBudget budget = state.budget();
+        ResourceBudget.observe(
+                LimitedResource.STATE,
+                () -> budget.use().bytes(),
+                () -> budget.use().limit(),
+                registry);
+        Map<LimitedResource, Counter> refusals = new EnumMap<>(LimitedResource.class);
         for (StateQuotaCategory share : StateQuotaCategory.values()) {
-            Resource resource = share.resource;
+            LimitedResource resource = share.resource;
             refusals.put(
                     resource,
-                    Budget.observe(
+                    ResourceBudget.observe(
                             resource,
                             () -> budget.use(resource).bytes(),
                             () -> budget.use(resource).limit(),

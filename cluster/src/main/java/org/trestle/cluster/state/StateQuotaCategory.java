@@ -1,7 +1,7 @@
 package org.trestle.cluster.state;
 
-import org.trestle.cluster.api.StoreRecordSequenceHead;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.cluster.budget.LimitedResource;
 
 /**
  * A kind of content in the replicated state, with its quota (share) of the state's memory limit. As the state fills up,
@@ -9,22 +9,33 @@ import org.trestle.cluster.budget.Resource;
  * which commands the state machine accepts, so changing them requires a new feature level.
  */
 enum StateQuotaCategory {
-    MESSAGES(Resource.STATE_MESSAGES, "offline messages", 50, 75, 0, "they are deleted when their recipients log in"),
+    MESSAGES(
+            LimitedResource.STATE_MESSAGES,
+            "offline messages",
+            50,
+            75,
+            0,
+            "they are deleted when their recipients log in"),
     BELONGINGS(
-            Resource.STATE_ACCOUNT_DATA,
+            LimitedResource.STATE_ACCOUNT_DATA,
             "rosters, block lists and other account data",
             50,
             80,
             0,
             "\"xmpp user del\" removes a user and all their data"),
     SESSIONS(
-            Resource.STATE_SESSIONS, "sessions of users and components", 50, 90, 0, "space is freed when sessions end"),
-    ACCOUNTS(Resource.STATE_ACCOUNTS, "accounts", 90, 90, 0, "\"xmpp user del\" removes one"),
-    SETTINGS(Resource.STATE_SETTINGS, "settings, secrets and members", 10, 0, 10, "remove what is not needed"),
+            LimitedResource.STATE_SESSIONS,
+            "sessions of users and components",
+            50,
+            90,
+            0,
+            "space is freed when sessions end"),
+    ACCOUNTS(LimitedResource.STATE_ACCOUNTS, "accounts", 90, 90, 0, "\"xmpp user del\" removes one"),
+    SETTINGS(LimitedResource.STATE_SETTINGS, "settings, secrets and members", 10, 0, 10, "remove what is not needed"),
     /**
      * The quota for rooms. It exists from feature level 5 on; at lower levels, rooms are charged to {@link #SETTINGS}.
      */
-    ROOMS(Resource.STATE_ROOMS, "rooms", 20, 85, 5, "\"xmpp room list\" shows the largest");
+    ROOMS(LimitedResource.STATE_ROOMS, "rooms", 20, 85, 5, "\"xmpp room list\" shows the largest");
 
     private static final String OF_ACCOUNT = "of-account.";
     private static final String OF_ROOM = "of-room.";
@@ -34,7 +45,7 @@ enum StateQuotaCategory {
     private static final String ACCOUNT_STATUS = OF_ACCOUNT + "standing";
     private static final String SECOND_CREDENTIALS = OF_ACCOUNT + "other-form";
 
-    final Resource resource;
+    final LimitedResource resource;
     final String label;
     /** The maximum percentage of the state's memory limit that this kind of content may use. */
     final int maxPercent;
@@ -52,7 +63,12 @@ enum StateQuotaCategory {
     final String remedy;
 
     StateQuotaCategory(
-            Resource resource, String label, int maxPercent, int totalPercent, int guaranteedPercent, String remedy) {
+            LimitedResource resource,
+            String label,
+            int maxPercent,
+            int totalPercent,
+            int guaranteedPercent,
+            String remedy) {
         this.resource = resource;
         this.label = label;
         this.maxPercent = maxPercent;
@@ -82,7 +98,7 @@ enum StateQuotaCategory {
             case OFFLINE -> MESSAGES;
             case OFFLINE_CLAIMS, ACCOUNT_STATUS -> SETTINGS;
             // Staged changes are charged to accounts, because they consist almost entirely of account rows.
-            case "users", StagedChange.TABLE -> ACCOUNTS;
+            case "users", StagedTableChangeApplier.TABLE -> ACCOUNTS;
             default -> table.startsWith(OF_ACCOUNT) ? BELONGINGS : SETTINGS;
         };
     }
@@ -91,7 +107,7 @@ enum StateQuotaCategory {
      * Returns whether a table may be written even when the replicated state is full (from feature level 5 on). Its size
      * is still counted. The exempt tables are needed to deliver messages, to change a password, and to disable or
      * delete an account. They stay small: each has at most one small row per account or session, or, for
-     * {@link StoreRecordSequenceHead#TABLE}, a fixed maximum number of rows.
+     * {@link LatestStoreWritePosition#TABLE}, a fixed maximum number of rows.
      */
     static boolean isAlwaysAdmitted(String table) {
         return switch (table) {
@@ -100,7 +116,7 @@ enum StateQuotaCategory {
                     ACCOUNT_STATUS,
                     SECOND_CREDENTIALS,
                     ".deleted-names",
-                    StoreRecordSequenceHead.TABLE -> true;
+                    LatestStoreWritePosition.TABLE -> true;
             default -> false;
         };
     }

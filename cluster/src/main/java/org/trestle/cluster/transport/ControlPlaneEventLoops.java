@@ -26,7 +26,7 @@ public final class ControlPlaneEventLoops implements AutoCloseable {
         return new MultiThreadIoEventLoopGroup(
                         1,
                         new DefaultThreadFactory(name, true),
-                        LinkContext.epoll(template) ? EpollIoHandler.newFactory() : NioIoHandler.newFactory())
+                        PeerLinkDependencies.epoll(template) ? EpollIoHandler.newFactory() : NioIoHandler.newFactory())
                 .next();
     }
 

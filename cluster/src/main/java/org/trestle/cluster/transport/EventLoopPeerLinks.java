@@ -10,11 +10,11 @@ import org.trestle.cluster.api.NodeId;
 
 /** One event loop's one-way links, one per peer. Only that loop modifies them; other threads may look them up. */
 final class EventLoopPeerLinks {
-    private final LinkContext context;
+    private final PeerLinkDependencies context;
     private final EventLoop loop;
-    private final Map<NodeId, OneWayLink> links = new ConcurrentHashMap<>();
+    private final Map<NodeId, OneWayMessageSender> links = new ConcurrentHashMap<>();
 
-    EventLoopPeerLinks(LinkContext context, EventLoop loop) {
+    EventLoopPeerLinks(PeerLinkDependencies context, EventLoop loop) {
         this.context = context;
         this.loop = loop;
     }
@@ -24,7 +24,7 @@ final class EventLoopPeerLinks {
     }
 
     @Nullable
-    OneWayLink to(NodeId node) {
+    OneWayMessageSender to(NodeId node) {
         return links.get(node);
     }
 
@@ -42,9 +42,9 @@ final class EventLoopPeerLinks {
             return obsolete;
         });
         for (Peer peer : wanted.values()) {
-            OneWayLink link = links.get(peer.node());
+            OneWayMessageSender link = links.get(peer.node());
             if (link == null) {
-                link = new OneWayLink(context, loop, peer);
+                link = new OneWayMessageSender(context, loop, peer);
                 links.put(peer.node(), link);
                 link.connect();
             }
@@ -52,7 +52,7 @@ final class EventLoopPeerLinks {
     }
 
     void drop(NodeId node, String reason) {
-        OneWayLink link = links.get(node);
+        OneWayMessageSender link = links.get(node);
         if (link != null) {
             link.drop(reason);
         }

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes {@link Frames} from untrusted input that may be fragmented anywhere. */
+/** Decodes {@link FrameWireFormat} from untrusted input that may be fragmented anywhere. */
 final class FrameDecoder extends ByteToMessageDecoder {
     private static final int REMEMBERED_SUBJECTS = 32;
 
@@ -41,18 +41,18 @@ final class FrameDecoder extends ByteToMessageDecoder {
             in.skipBytes(in.readableBytes());
             return;
         }
-        if (in.readableBytes() < Frames.LENGTH) {
+        if (in.readableBytes() < FrameWireFormat.LENGTH) {
             return;
         }
         int length = in.getInt(in.readerIndex());
-        if (length < Frames.FIXED || length > limit) {
+        if (length < FrameWireFormat.FIXED || length > limit) {
             broken(in, "a frame of " + Integer.toUnsignedString(length) + " bytes; the limit is " + limit);
             return;
         }
-        if (in.readableBytes() < Frames.LENGTH + length) {
+        if (in.readableBytes() < FrameWireFormat.LENGTH + length) {
             return;
         }
-        in.skipBytes(Frames.LENGTH);
+        in.skipBytes(FrameWireFormat.LENGTH);
         frame(in, length);
     }
 
@@ -64,7 +64,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
             broken(in, "a frame of unknown kind " + code);
             return;
         }
-        if (subjectLength > Frames.MAX_SUBJECT_LENGTH || subjectLength + Frames.FIXED > length) {
+        if (subjectLength > FrameWireFormat.MAX_SUBJECT_LENGTH || subjectLength + FrameWireFormat.FIXED > length) {
             broken(in, "a frame whose subject has " + subjectLength + " bytes");
             return;
         }
@@ -74,7 +74,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
             return;
         }
         long id = in.readLong();
-        sink.frame(kind, subject, id, in.readSlice(length - Frames.FIXED - subjectLength));
+        sink.frame(kind, subject, id, in.readSlice(length - FrameWireFormat.FIXED - subjectLength));
     }
 
     private void broken(ByteBuf in, String reason) {

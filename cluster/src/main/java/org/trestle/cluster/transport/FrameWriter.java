@@ -35,14 +35,14 @@ final class FrameWriter {
     /** Queues a frame and takes ownership of {@code body}. Returns false and releases the body if the queue is full. */
     boolean add(FrameKind kind, String subject, long id, ByteBuf body) {
         int length = body.readableBytes();
-        int frameBytes = Frames.overhead(subject) + length;
+        int frameBytes = FrameWireFormat.overhead(subject) + length;
         long queued = queued();
         if (queued < 0 || queued + frameBytes > limit) {
             body.release();
             return false;
         }
         ByteBuf into = room(frameBytes);
-        Frames.head(into, kind, subject, id, length);
+        FrameWireFormat.head(into, kind, subject, id, length);
         if (length <= MAX_COPIED_BYTES) {
             into.writeBytes(body);
             body.release();

@@ -24,7 +24,7 @@ import org.trestle.cluster.time.Timers;
 final class InboundJoinHandler extends ChannelInboundHandlerAdapter implements FrameSink {
     private static final Logger LOG = LoggerFactory.getLogger(InboundJoinHandler.class);
 
-    private final LinkContext context;
+    private final PeerLinkDependencies context;
     private final JoiningNodeAdmission admission;
     private final JoinAuthenticationMethod kind;
     private final PeerTls tls;
@@ -36,7 +36,7 @@ final class InboundJoinHandler extends ChannelInboundHandlerAdapter implements F
     private boolean entered;
     private boolean requestReceived;
 
-    InboundJoinHandler(LinkContext context, JoiningNodeAdmission admission, JoinAuthenticationMethod kind) {
+    InboundJoinHandler(PeerLinkDependencies context, JoiningNodeAdmission admission, JoinAuthenticationMethod kind) {
         this.context = context;
         this.admission = admission;
         this.kind = kind;
@@ -128,9 +128,9 @@ final class InboundJoinHandler extends ChannelInboundHandlerAdapter implements F
 
     private void answer(ChannelHandlerContext open, long id, byte @Nullable [] answer, @Nullable Throwable failure) {
         context.meters.countJoinRequest(answer == null ? "refused" : "answered");
-        byte[] body = answer == null ? FailureText.stated(failure).getBytes(StandardCharsets.UTF_8) : answer;
-        ByteBuf out = Unpooled.buffer(Frames.overhead("") + body.length);
-        Frames.head(out, answer == null ? FrameKind.FAILURE : FrameKind.RESPONSE, "", id, body.length);
+        byte[] body = answer == null ? ErrorMessageFormatter.stated(failure).getBytes(StandardCharsets.UTF_8) : answer;
+        ByteBuf out = Unpooled.buffer(FrameWireFormat.overhead("") + body.length);
+        FrameWireFormat.head(out, answer == null ? FrameKind.FAILURE : FrameKind.RESPONSE, "", id, body.length);
         out.writeBytes(body);
         open.writeAndFlush(out).addListener(ChannelFutureListener.CLOSE);
     }

@@ -29,21 +29,21 @@ import org.trestle.cluster.time.Timers;
 final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSink {
     private static final Logger LOG = LoggerFactory.getLogger(InboundLink.class);
 
-    private final LinkContext context;
+    private final PeerLinkDependencies context;
     private final InboundConnections accepted;
     private final PeerTls tls;
-    private final FrameDecoder decoder = new FrameDecoder(Frames.MAX_HELLO_BYTES, this);
-    private final CloseClassifier ending = new CloseClassifier();
+    private final FrameDecoder decoder = new FrameDecoder(FrameWireFormat.MAX_HELLO_BYTES, this);
+    private final DisconnectCauseClassifier ending = new DisconnectCauseClassifier();
     private @Nullable ChannelHandlerContext channel;
     private @Nullable Peer peer;
     private @Nullable FrameWriter outbox;
-    private @Nullable LinkRole role;
+    private @Nullable PeerLinkType role;
     private Timers.@Nullable Timer deadline;
     private boolean helloSeen;
     private boolean counted;
     private int answering;
 
-    InboundLink(LinkContext context, InboundConnections accepted) {
+    InboundLink(PeerLinkDependencies context, InboundConnections accepted) {
         this.context = context;
         this.accepted = accepted;
         this.tls = context.tls();
@@ -149,9 +149,9 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
             int code = body.readUnsignedByte();
             int oldest = body.isReadable() ? body.readUnsignedByte() : newest;
             joinPlane(body, () -> onGreeting(known, newest, oldest, code, out));
-        } else if (role == LinkRole.TELLS && kind == FrameKind.TELL) {
+        } else if (role == PeerLinkType.TELLS && kind == FrameKind.TELL) {
             dispatchMessage(known.node(), subject, body);
-        } else if (role == LinkRole.REQUESTS && kind == FrameKind.REQUEST) {
+        } else if (role == PeerLinkType.REQUESTS && kind == FrameKind.REQUEST) {
             dispatchRequest(known.node(), subject, id, ByteBufUtil.getBytes(body), out);
         } else {
             malformed("a frame of kind " + kind + ", which is not allowed on this link");
@@ -174,7 +174,7 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
             return;
         }
         cancelDeadline();
-        EventLoopHandOff.move(open.channel(), loopFor(placement, threads), () -> {
+        AcceptedChannelDispatcher.move(open.channel(), loopFor(placement, threads), () -> {
             if (open.channel().isActive()) {
                 answer.run();
             }
@@ -183,25 +183,25 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
 
     private EventLoop loopFor(ByteBuf placement, ControlPlaneEventLoops threads) {
         int kind = placement.isReadable() ? placement.readUnsignedByte() : 0;
-        if (kind == Frames.CONTROL_LINK) {
+        if (kind == FrameWireFormat.CONTROL_LINK) {
             return threads.control();
         }
-        return kind == Frames.PAIRED_LINK && placement.readableBytes() >= Short.BYTES
+        return kind == FrameWireFormat.PAIRED_LINK && placement.readableBytes() >= Short.BYTES
                 ? context.dataLoops.get(placement.readUnsignedShort() % context.dataLoops.size())
                 : context.group.next();
     }
 
     private void onGreeting(Peer known, int newest, int oldest, int code, FrameWriter out) {
-        role = LinkRole.of(code);
-        int version = Frames.common(newest, oldest);
+        role = PeerLinkType.of(code);
+        int version = FrameWireFormat.common(newest, oldest);
         ByteBuf greeting = Unpooled.buffer(1);
-        greeting.writeByte(version == 0 ? Frames.VERSION : version);
+        greeting.writeByte(version == 0 ? FrameWireFormat.VERSION : version);
         out.add(FrameKind.HELLO, "", 0, greeting);
         if (version == 0) {
             context.incompatible(known, newest);
             // Close the connection only after this node's greeting has been flushed, so that the other node also learns
             // that the protocol versions are incompatible.
-            loop(() -> malformed(Frames.incompatibleMessage(newest)));
+            loop(() -> malformed(FrameWireFormat.incompatibleMessage(newest)));
             return;
         }
         if (role == null) {
@@ -212,7 +212,7 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
         ChannelHandlerContext open = channel;
         if (open != null && !counted) {
             counted = true;
-            CloseClassifier.watch(open.channel());
+            DisconnectCauseClassifier.watch(open.channel());
             known.connections().opened();
             context.onInboundLink.accept(known.node());
         }
@@ -280,7 +280,7 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
         boolean sent;
         if (result == null) {
             sent = out.add(FrameKind.FAILURE, "", id, failure(failure));
-        } else if (Frames.FIXED + result.length > context.limits.frameBytes()) {
+        } else if (FrameWireFormat.FIXED + result.length > context.limits.frameBytes()) {
             sent = out.add(FrameKind.FAILURE, "", id, failure(new IllegalStateException("the answer is too long")));
         } else {
             sent = out.add(FrameKind.RESPONSE, "", id, result);
@@ -293,7 +293,7 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
     }
 
     private static byte[] failure(@Nullable Throwable failure) {
-        return FailureText.stated(failure).getBytes(StandardCharsets.UTF_8);
+        return ErrorMessageFormatter.stated(failure).getBytes(StandardCharsets.UTF_8);
     }
 
     @Override

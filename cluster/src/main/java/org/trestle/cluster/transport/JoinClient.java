@@ -54,7 +54,7 @@ public final class JoinClient implements AutoCloseable {
         SSLParameters parameters = engine.getSSLParameters();
         parameters.setServerNames(List.of(new SNIHostName(trust.serverName())));
         engine.setSSLParameters(parameters);
-        OutboundJoinRequest call = new OutboundJoinRequest(to, Frames.subject(subject), body, limits);
+        OutboundJoinRequest call = new OutboundJoinRequest(to, FrameWireFormat.subject(subject), body, limits);
         Timers.Timer deadline = timers.after(timeout, () -> loop.execute(call::onTimeout));
         lookup.lookup(to.host())
                 .whenComplete((address, unknown) -> loop.execute(() -> {
@@ -72,7 +72,7 @@ public final class JoinClient implements AutoCloseable {
     private void connect(EventLoop loop, InetAddress address, int port, SSLEngine engine, OutboundJoinRequest call) {
         ChannelFuture connecting = new Bootstrap()
                 .group(loop)
-                .channel(LinkContext.socketType(group))
+                .channel(PeerLinkDependencies.socketType(group))
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int)
                         limits.handshakeTime().toMillis())
                 .handler(new ChannelInitializer<Channel>() {

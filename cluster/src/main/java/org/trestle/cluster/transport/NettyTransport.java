@@ -15,9 +15,9 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.time.Timers;
 
 /**
@@ -26,7 +26,7 @@ import org.trestle.cluster.time.Timers;
  * other thread uses the links of the first event loop.
  */
 public final class NettyTransport implements PeerTransport {
-    private final LinkContext context;
+    private final PeerLinkDependencies context;
     private final InboundConnections accepted;
     private final JoiningNodeAdmission joinAdmission;
     private final PortListener listener;
@@ -65,7 +65,7 @@ public final class NettyTransport implements PeerTransport {
             Timers timers,
             TransportLimits limits,
             MeterRegistry meters) {
-        context = new LinkContext(group, threads, timers, limits, new TransportMeters(meters), identity);
+        context = new PeerLinkDependencies(group, threads, timers, limits, new TransportMeters(meters), identity);
         accepted = new InboundConnections(limits.connectionsPerPeer(), limits.handshakes());
         joinAdmission = new JoiningNodeAdmission(timers, limits);
         listener = new PortListener(context, accepted, joinAdmission);
@@ -117,7 +117,7 @@ public final class NettyTransport implements PeerTransport {
      * contain secrets.
      */
     public void handleJoinRequest(String subject, BiFunction<JoiningNode, byte[], CompletionStage<byte[]>> handler) {
-        joinAdmission.handle(Frames.subject(subject), handler);
+        joinAdmission.handle(FrameWireFormat.subject(subject), handler);
     }
 
     /** Closes the port and all connections. Pending requests fail. */
@@ -169,7 +169,7 @@ public final class NettyTransport implements PeerTransport {
 
     @Override
     public void handle(String subject, BiFunction<NodeId, byte[], CompletionStage<byte[]>> handler) {
-        context.handlers.put(Frames.subject(subject), handler);
+        context.handlers.put(FrameWireFormat.subject(subject), handler);
     }
 
     @Override
@@ -204,7 +204,7 @@ public final class NettyTransport implements PeerTransport {
 
     @Override
     public void onMessage(String subject, BiConsumer<NodeId, ByteBuf> handler) {
-        context.messageHandlers.put(Frames.subject(subject), handler);
+        context.messageHandlers.put(FrameWireFormat.subject(subject), handler);
     }
 
     @Override
@@ -257,7 +257,7 @@ public final class NettyTransport implements PeerTransport {
     }
 
     @Override
-    public Subscription onRefused(Consumer<NodeId> refused) {
+    public ListenerRegistration onRefused(Consumer<NodeId> refused) {
         context.refusedListeners.add(refused);
         return () -> context.refusedListeners.remove(refused);
     }

@@ -30,21 +30,21 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
     /** The link is writable until this many bytes are queued, and again once the queue has drained to a quarter. */
     static final int HIGH_WATER = 1 << 20;
 
-    private final LinkContext context;
+    private final PeerLinkDependencies context;
     private final OutboundLink link;
     private final EventLoop loop;
     private final PeerTls tls;
-    private final FrameDecoder decoder = new FrameDecoder(Frames.MAX_HELLO_BYTES, this);
+    private final FrameDecoder decoder = new FrameDecoder(FrameWireFormat.MAX_HELLO_BYTES, this);
     private Timers.@Nullable Timer deadline;
     private @Nullable Channel channel;
     private @Nullable FrameWriter outbox;
-    private final CloseClassifier ending = new CloseClassifier();
+    private final DisconnectCauseClassifier ending = new DisconnectCauseClassifier();
     private @Nullable String failureReason;
     private long lastRead;
     private boolean greeted;
     private boolean over;
 
-    OutboundConnection(LinkContext context, OutboundLink link) {
+    OutboundConnection(PeerLinkDependencies context, OutboundLink link) {
         this.context = context;
         this.link = link;
         this.loop = link.loop();
@@ -117,7 +117,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
                 end(
                         Kind.UNREACHABLE,
                         "the TLS handshake with this cluster's certificates failed: "
-                                + FailureText.root(handshake.cause()));
+                                + ErrorMessageFormatter.root(handshake.cause()));
             }
         }
     }
@@ -134,19 +134,19 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
             }
         } catch (CertificateException untrusted) {
             context.meters.rejected(TransportMeters.Reason.STRANGER);
-            end(Kind.UNREACHABLE, FailureText.root(untrusted));
+            end(Kind.UNREACHABLE, ErrorMessageFormatter.root(untrusted));
             return;
         }
         FrameWriter out = new FrameWriter(ctx.channel(), context.limits.queueBytes(), context.meters);
         outbox = out;
         ByteBuf greeting = Unpooled.buffer();
-        greeting.writeByte(Frames.VERSION);
+        greeting.writeByte(FrameWireFormat.VERSION);
         greeting.writeByte(link.role().code());
-        greeting.writeByte(Frames.OLDEST);
+        greeting.writeByte(FrameWireFormat.OLDEST);
         if (context.isControl(loop)) {
-            greeting.writeByte(Frames.CONTROL_LINK);
-        } else if (link.role() == LinkRole.TELLS) {
-            greeting.writeByte(Frames.PAIRED_LINK).writeShort(context.dataLoops.indexOf(loop));
+            greeting.writeByte(FrameWireFormat.CONTROL_LINK);
+        } else if (link.role() == PeerLinkType.TELLS) {
+            greeting.writeByte(FrameWireFormat.PAIRED_LINK).writeShort(context.dataLoops.indexOf(loop));
         }
         out.add(FrameKind.HELLO, "", 0, greeting);
     }
@@ -175,15 +175,15 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
     }
 
     private void greeted(int version, FrameWriter out) {
-        if (Frames.common(version, version) == 0) {
+        if (FrameWireFormat.common(version, version) == 0) {
             context.incompatible(link.peer(), version);
-            malformed(Frames.incompatibleMessage(version));
+            malformed(FrameWireFormat.incompatibleMessage(version));
             return;
         }
         context.markCompatible(link.peer());
         Channel open = channel;
         if (open != null) {
-            CloseClassifier.watch(open);
+            DisconnectCauseClassifier.watch(open);
         }
         link.peer().connections().opened();
         greeted = true;
@@ -219,7 +219,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         ending.failed();
-        failureReason = FailureText.root(cause);
+        failureReason = ErrorMessageFormatter.root(cause);
         ctx.close();
     }
 

@@ -70,12 +70,12 @@ final class OutboundJoinRequest extends ChannelInboundHandlerAdapter implements 
     }
 
     private void sendRequest(ChannelHandlerContext ctx, byte[] request) {
-        if (Frames.FIXED + subject.length() + request.length > limits.joinFrameBytes()) {
+        if (FrameWireFormat.FIXED + subject.length() + request.length > limits.joinFrameBytes()) {
             end(Kind.UNREACHABLE, "a request of " + request.length + " bytes is too long to be sent");
             return;
         }
-        ByteBuf out = Unpooled.buffer(Frames.overhead(subject) + request.length);
-        Frames.head(out, FrameKind.REQUEST, subject, 1, request.length);
+        ByteBuf out = Unpooled.buffer(FrameWireFormat.overhead(subject) + request.length);
+        FrameWireFormat.head(out, FrameKind.REQUEST, subject, 1, request.length);
         out.writeBytes(request);
         sent = true;
         ctx.writeAndFlush(out);
@@ -119,7 +119,7 @@ final class OutboundJoinRequest extends ChannelInboundHandlerAdapter implements 
     }
 
     private static String describe(Throwable cause) {
-        return cause instanceof ClosedChannelException ? CLOSED : FailureText.root(cause);
+        return cause instanceof ClosedChannelException ? CLOSED : ErrorMessageFormatter.root(cause);
     }
 
     /** Closes the connection. The failure is reported only if no response has arrived. */

@@ -12,10 +12,10 @@ import org.trestle.cluster.transport.PeerException.Kind;
  * exponential backoff. Confined to its event loop.
  */
 abstract class OutboundLink {
-    private final LinkContext context;
+    private final PeerLinkDependencies context;
     private final EventLoop loop;
     private final Peer peer;
-    private final LinkRole role;
+    private final PeerLinkType role;
     private @Nullable OutboundConnection dial;
     private Timers.@Nullable Timer redial;
     private Duration pause;
@@ -23,7 +23,7 @@ abstract class OutboundLink {
     private boolean up;
     private boolean closed;
 
-    OutboundLink(LinkContext context, EventLoop loop, Peer peer, LinkRole role) {
+    OutboundLink(PeerLinkDependencies context, EventLoop loop, Peer peer, PeerLinkType role) {
         this.context = context;
         this.loop = loop;
         this.peer = peer;
@@ -31,7 +31,7 @@ abstract class OutboundLink {
         this.pause = context.limits.redialFirst();
     }
 
-    final LinkContext context() {
+    final PeerLinkDependencies context() {
         return context;
     }
 
@@ -43,7 +43,7 @@ abstract class OutboundLink {
         return peer;
     }
 
-    final LinkRole role() {
+    final PeerLinkType role() {
         return role;
     }
 

@@ -15,9 +15,9 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
 
 /**
  * The outgoing links of one group of event loops. For each peer, the group has one link for requests, and each event
@@ -28,8 +28,8 @@ import org.trestle.cluster.api.Subscription;
  */
 final class OutboundLinkGroup implements PeerTransport {
     private final NettyTransport owner;
-    private final LinkContext context;
-    private final Map<NodeId, RequestLink> requestLinks = new ConcurrentHashMap<>();
+    private final PeerLinkDependencies context;
+    private final Map<NodeId, PeerRequestSender> requestLinks = new ConcurrentHashMap<>();
     private final List<EventLoopPeerLinks> loops;
     private final FastThreadLocal<EventLoopPeerLinks> ownLoop = new FastThreadLocal<>() {
         @Override
@@ -38,7 +38,7 @@ final class OutboundLinkGroup implements PeerTransport {
         }
     };
 
-    OutboundLinkGroup(NettyTransport owner, LinkContext context, List<EventLoop> loops) {
+    OutboundLinkGroup(NettyTransport owner, PeerLinkDependencies context, List<EventLoop> loops) {
         this.owner = owner;
         this.context = context;
         this.loops = loops.stream()
@@ -56,7 +56,7 @@ final class OutboundLinkGroup implements PeerTransport {
 
     /** Closes the request link to a node that was removed or has a new address. */
     void disconnect(NodeId node) {
-        RequestLink link = requestLinks.remove(node);
+        PeerRequestSender link = requestLinks.remove(node);
         if (link != null) {
             link.loop().execute(() -> link.close("it is no longer a member at that address"));
         }
@@ -73,8 +73,9 @@ final class OutboundLinkGroup implements PeerTransport {
         requestLinks.computeIfAbsent(peer.node(), fresh -> dial(peer));
     }
 
-    private RequestLink dial(Peer peer) {
-        RequestLink link = new RequestLink(context, loops.get(0).loop(), peer, node -> owner.onLinkSilent(this, node));
+    private PeerRequestSender dial(Peer peer) {
+        PeerRequestSender link =
+                new PeerRequestSender(context, loops.get(0).loop(), peer, node -> owner.onLinkSilent(this, node));
         link.loop().execute(link::connect);
         return link;
     }
@@ -96,12 +97,13 @@ final class OutboundLinkGroup implements PeerTransport {
 
     @Override
     public CompletionStage<byte[]> request(NodeId to, String subject, byte[] body, Duration timeout) {
-        RequestLink link = requestLinks.get(to);
+        PeerRequestSender link = requestLinks.get(to);
         if (link == null) {
             return CompletableFuture.failedFuture(
                     new PeerException(PeerException.Kind.UNREACHABLE, "node " + to + " is not a member"));
         }
-        if (Frames.FIXED + Frames.subject(subject).length() + body.length > context.limits.frameBytes()) {
+        if (FrameWireFormat.FIXED + FrameWireFormat.subject(subject).length() + body.length
+                > context.limits.frameBytes()) {
             return CompletableFuture.failedFuture(new PeerException(
                     PeerException.Kind.UNREACHABLE, "a request of " + body.length + " bytes is too long to be sent"));
         }
@@ -129,8 +131,9 @@ final class OutboundLinkGroup implements PeerTransport {
     }
 
     private boolean send(EventLoopPeerLinks from, NodeId to, String subject, ByteBuf body) {
-        OneWayLink link = from.to(to);
-        if (link == null || Frames.FIXED + subject.length() + body.readableBytes() > context.limits.frameBytes()) {
+        OneWayMessageSender link = from.to(to);
+        if (link == null
+                || FrameWireFormat.FIXED + subject.length() + body.readableBytes() > context.limits.frameBytes()) {
             body.release();
             context.meters.messageDropped(
                     link == null ? TransportMeters.Reason.NO_LINK : TransportMeters.Reason.QUEUE_FULL);
@@ -142,7 +145,7 @@ final class OutboundLinkGroup implements PeerTransport {
     @Override
     public void flush(NodeId to) {
         EventLoopPeerLinks own = ownLoop.get();
-        OneWayLink link = own.loop().inEventLoop() ? own.to(to) : null;
+        OneWayMessageSender link = own.loop().inEventLoop() ? own.to(to) : null;
         if (link != null) {
             link.flush();
         }
@@ -150,7 +153,7 @@ final class OutboundLinkGroup implements PeerTransport {
 
     @Override
     public boolean writable(NodeId to) {
-        OneWayLink link = ownLoop.get().to(to);
+        OneWayMessageSender link = ownLoop.get().to(to);
         return link != null && link.writable();
     }
 
@@ -161,7 +164,7 @@ final class OutboundLinkGroup implements PeerTransport {
             own.loop().execute(() -> onWritable(to, task));
             return;
         }
-        OneWayLink link = own.to(to);
+        OneWayMessageSender link = own.to(to);
         if (link == null) {
             own.loop().execute(task);
         } else {
@@ -226,7 +229,7 @@ final class OutboundLinkGroup implements PeerTransport {
     }
 
     @Override
-    public Subscription onRefused(Consumer<NodeId> listener) {
+    public ListenerRegistration onRefused(Consumer<NodeId> listener) {
         return owner.onRefused(listener);
     }
 }

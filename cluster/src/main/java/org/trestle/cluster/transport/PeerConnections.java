@@ -15,7 +15,7 @@ final class PeerConnections {
         open.incrementAndGet();
     }
 
-    void closed(CloseClassifier ending) {
+    void closed(DisconnectCauseClassifier ending) {
         if (ending.indicatesProcessExit()) {
             abandoned = true;
         }

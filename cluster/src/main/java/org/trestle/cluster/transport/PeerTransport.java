@@ -9,9 +9,9 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
 
 /**
  * Exchanges messages between nodes that authenticate each other by certificate. A subject is a short name, whose
@@ -99,5 +99,5 @@ public interface PeerTransport {
      * Registers a listener for refused connections, which mean that the peer is not listening or that a firewall
      * rejects them.
      */
-    Subscription onRefused(Consumer<NodeId> listener);
+    ListenerRegistration onRefused(Consumer<NodeId> listener);
 }

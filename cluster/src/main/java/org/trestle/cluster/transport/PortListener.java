@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Binds the cluster port and passes every connection to a {@link SniSelector}. */
 final class PortListener {
-    private final LinkContext context;
+    private final PeerLinkDependencies context;
     private final InboundConnections accepted;
     private final JoiningNodeAdmission joinAdmission;
     private volatile @Nullable Channel server;
 
-    PortListener(LinkContext context, InboundConnections accepted, JoiningNodeAdmission joinAdmission) {
+    PortListener(PeerLinkDependencies context, InboundConnections accepted, JoiningNodeAdmission joinAdmission) {
         this.context = context;
         this.accepted = accepted;
         this.joinAdmission = joinAdmission;

@@ -16,14 +16,17 @@ final class SniSelector extends AbstractSniHandler<SSLEngine> {
     /** The maximum size of a ClientHello, which is far more than any legitimate one needs. */
     private static final int MAX_HELLO_BYTES = 16 << 10;
 
-    private final LinkContext context;
+    private final PeerLinkDependencies context;
     private final InboundConnections accepted;
     private final InboundLink link;
     private final JoiningNodeAdmission joinAdmission;
     private boolean refused;
 
     SniSelector(
-            LinkContext context, InboundConnections accepted, InboundLink link, JoiningNodeAdmission joinAdmission) {
+            PeerLinkDependencies context,
+            InboundConnections accepted,
+            InboundLink link,
+            JoiningNodeAdmission joinAdmission) {
         super(MAX_HELLO_BYTES, context.limits.handshakeTime().toMillis());
         this.context = context;
         this.accepted = accepted;
@@ -62,7 +65,7 @@ final class SniSelector extends AbstractSniHandler<SSLEngine> {
             InboundJoinHandler joinLink = new InboundJoinHandler(context, joinAdmission, kind);
             pipeline.replace(link, "guest", joinLink);
             pipeline.addBefore("guest", "frames", joinLink.decoder());
-            pipeline.addFirst(new JoinInputLimit(context.limits.joinFrameBytes()));
+            pipeline.addFirst(new JoinConnectionByteLimiter(context.limits.joinFrameBytes()));
             accepted.unregister(null, ctx.channel());
         }
         pipeline.replace(this, "tls", ssl);

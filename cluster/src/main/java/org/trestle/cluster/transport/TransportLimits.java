@@ -53,7 +53,9 @@ public record TransportLimits(
     }
 
     public TransportLimits {
-        if (frameBytes < Frames.MAX_HELLO_BYTES || queueBytes < frameBytes || joinFrameBytes < Frames.MAX_HELLO_BYTES) {
+        if (frameBytes < FrameWireFormat.MAX_HELLO_BYTES
+                || queueBytes < frameBytes
+                || joinFrameBytes < FrameWireFormat.MAX_HELLO_BYTES) {
             throw new IllegalArgumentException("a queue holds at least one frame, and a frame at least a greeting");
         }
     }

@@ -22,9 +22,9 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.sim.SimTimers;
 import org.trestle.cluster.transport.PeerTransport;
 
@@ -83,7 +83,7 @@ final class AppliedIndexReporterTest {
         assertEquals(List.of("3f 12"), wire.received);
     }
 
-    private final class View implements MemberView {
+    private final class View implements MemberEpochView {
         @Override
         public Collection<NodeId> members() {
             return List.of(SELF, ASKS, EARLIER);
@@ -160,7 +160,7 @@ final class AppliedIndexReporterTest {
         }
 
         @Override
-        public Subscription onRefused(Consumer<NodeId> listener) {
+        public ListenerRegistration onRefused(Consumer<NodeId> listener) {
             return () -> {};
         }
     }

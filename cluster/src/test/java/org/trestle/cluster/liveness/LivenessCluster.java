@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.bus.TransportBus;
+import org.trestle.cluster.bus.PeerTransportNodeBus;
 import org.trestle.cluster.sim.TestCluster;
 import org.trestle.cluster.sim.TestNode;
 
@@ -21,7 +21,8 @@ final class LivenessCluster {
             new LeaseTiming(Duration.ofSeconds(2), Duration.ofMillis(500), Duration.ofMillis(250));
 
     /** One process. */
-    record Process(TestNode node, Liveness liveness, TransportBus bus, List<String> received, List<Boolean> serving) {}
+    record Process(
+            TestNode node, Liveness liveness, PeerTransportNodeBus bus, List<String> received, List<Boolean> serving) {}
 
     final TestCluster cluster;
     private final Map<NodeId, Process> processes = new HashMap<>();
@@ -75,7 +76,7 @@ final class LivenessCluster {
                 Runnable::run);
         List<Boolean> serving = new ArrayList<>();
         liveness.onServing(serving::add);
-        TransportBus bus = new TransportBus(
+        PeerTransportNodeBus bus = new PeerTransportNodeBus(
                 node.transport(),
                 view,
                 () -> liveness.serving() ? liveness.epoch() : 0,
@@ -107,7 +108,7 @@ final class LivenessCluster {
         };
     }
 
-    private record View(TestNode node) implements MemberView {
+    private record View(TestNode node) implements MemberEpochView {
         @Override
         public Collection<NodeId> members() {
             return node.log().status().members().stream()

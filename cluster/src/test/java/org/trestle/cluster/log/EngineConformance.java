@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogCluster.Node;
-import org.trestle.cluster.log.LogEngine.Start;
+import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 
 /** The conformance tests that every engine of the replicated log must pass. */
 public abstract class EngineConformance {
@@ -26,7 +26,7 @@ public abstract class EngineConformance {
     protected Path directory = Path.of("unset");
 
     /** Returns the engine, configured with small files. */
-    protected abstract LogEngine engine();
+    protected abstract ReplicatedLogFactory engine();
 
     /** Replaces the old part of {@code log} by a snapshot; completes when the old part is gone. */
     protected abstract CompletableFuture<Void> compact(ReplicatedLog log);

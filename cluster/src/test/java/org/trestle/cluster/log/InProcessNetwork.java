@@ -22,9 +22,9 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerException;
@@ -264,7 +264,7 @@ public final class InProcessNetwork implements AutoCloseable {
         }
 
         @Override
-        public Subscription onRefused(Consumer<NodeId> listener) {
+        public ListenerRegistration onRefused(Consumer<NodeId> listener) {
             refused.add(listener);
             return () -> refused.remove(listener);
         }

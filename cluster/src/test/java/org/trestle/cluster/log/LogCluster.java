@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.log.LogEngine.Start;
+import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 
 /** A test cluster of logs on one {@link InProcessNetwork}. It starts, kills and replaces nodes, and waits for their status. */
 public final class LogCluster implements AutoCloseable {
@@ -107,14 +107,15 @@ public final class LogCluster implements AutoCloseable {
     }
 
     private final Path root;
-    private final Supplier<LogEngine> engine;
+    private final Supplier<ReplicatedLogFactory> engine;
     private final Supplier<RecordingMachine> machine;
     private final LogTuning tuning;
     private final AtomicLong longestPause = new AtomicLong();
     public final InProcessNetwork hub = new InProcessNetwork();
     public final List<Node> all = new ArrayList<>();
 
-    public LogCluster(Path root, Supplier<LogEngine> engine, Supplier<RecordingMachine> machine, LogTuning tuning) {
+    public LogCluster(
+            Path root, Supplier<ReplicatedLogFactory> engine, Supplier<RecordingMachine> machine, LogTuning tuning) {
         this.root = root;
         this.engine = engine;
         this.machine = machine;

@@ -33,7 +33,7 @@ final class MeasurementReport {
 
                         Result (JDK %s, %d processors): %s.
 
-                        To reproduce: `mvn -pl cluster test -Dtest=AtomixEngineTest -Dtrestle.kills=100 \
+                        To reproduce: `mvn -pl cluster test -Dtest=AtomixLogFactoryTest -Dtrestle.kills=100 \
                         -Dtrestle.measured=../docs/measured/leader-kills.md`
                         """.formatted(
                         System.getProperty("java.version"), Runtime.getRuntime().availableProcessors(), text));

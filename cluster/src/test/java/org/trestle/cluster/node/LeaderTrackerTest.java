@@ -7,9 +7,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.Election;
-import org.trestle.cluster.api.Election.StepDownReason;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.ObservedLeaderChange;
+import org.trestle.cluster.api.ObservedLeaderChange.StepDownReason;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.sim.SimTimers;
 
@@ -19,7 +19,7 @@ final class LeaderTrackerTest {
     private static final NodeId TWO = new NodeId("2f00000000000002");
 
     private final SimTimers timers = new SimTimers();
-    private final List<Election> received = new ArrayList<>();
+    private final List<ObservedLeaderChange> received = new ArrayList<>();
     private boolean paused;
     private final LeaderTracker watch = new LeaderTracker(timers, ONE, () -> paused, received::add);
 
@@ -47,11 +47,13 @@ final class LeaderTrackerTest {
         see(TWO, 6, 3);
         assertEquals(
                 List.of(
-                        new Election(now, 1, TWO, null, null, null),
-                        new Election(now.plusMillis(57), 3, ONE, TWO, Duration.ofMillis(200), null),
-                        new Election(now.plusMillis(62), 4, TWO, ONE, Duration.ofMillis(5), StepDownReason.HANDED_OVER),
-                        new Election(now.plusMillis(62), 5, ONE, TWO, Duration.ofMillis(143), null),
-                        new Election(now.plusMillis(62), 6, TWO, ONE, Duration.ZERO, StepDownReason.STOOD_STILL)),
+                        new ObservedLeaderChange(now, 1, TWO, null, null, null),
+                        new ObservedLeaderChange(now.plusMillis(57), 3, ONE, TWO, Duration.ofMillis(200), null),
+                        new ObservedLeaderChange(
+                                now.plusMillis(62), 4, TWO, ONE, Duration.ofMillis(5), StepDownReason.HANDED_OVER),
+                        new ObservedLeaderChange(now.plusMillis(62), 5, ONE, TWO, Duration.ofMillis(143), null),
+                        new ObservedLeaderChange(
+                                now.plusMillis(62), 6, TWO, ONE, Duration.ZERO, StepDownReason.STOOD_STILL)),
                 received);
     }
 }

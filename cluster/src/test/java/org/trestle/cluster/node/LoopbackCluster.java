@@ -20,13 +20,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.CommittedRecordSink;
+import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.membership.CrashPoint;
-import org.trestle.cluster.raft.AtomixEngine;
+import org.trestle.cluster.raft.AtomixLogFactory;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.cluster.time.Timers;
 
@@ -84,11 +84,11 @@ final class LoopbackCluster implements AutoCloseable {
                 settings,
                 loops.next(),
                 timers,
-                new AtomixEngine(),
+                new AtomixLogFactory(),
                 metrics,
                 new NettyTransportFactory(loops, timers, metrics),
                 crashes,
-                CommittedRecordSink.NONE));
+                CommittedStoreWriteSink.NONE));
         open.add(node);
         return node;
     }

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.log.LogCluster;
 import org.trestle.cluster.log.LogCluster.Node;
-import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.RecordingMachine;
+import org.trestle.cluster.log.ReplicatedLogFactory;
 
 /**
  * Black-box tests of the guards that the engine adds to Atomix for elections, heartbeats and quorum contact. {@link
@@ -33,8 +33,9 @@ final class AtomixGuardsTest {
     @TempDir
     Path directory = Path.of("unset");
 
-    private static LogEngine engine() {
-        return new AtomixEngine(new AtomixEngine.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), why -> {}, null));
+    private static ReplicatedLogFactory engine() {
+        return new AtomixLogFactory(
+                new AtomixLogFactory.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), why -> {}, null));
     }
 
     private LogCluster nodes(int kept) {
@@ -54,7 +55,7 @@ final class AtomixGuardsTest {
                 Node emptied = nodes.follower();
                 emptied.kill();
                 emptied.wipe();
-                emptied.start(LogEngine.Start.JOIN);
+                emptied.start(ReplicatedLogFactory.Start.JOIN);
                 LogCluster.get(emptied.log().join(List.of(nodes.leader().id)));
                 LogCluster.submit(emptied, "round-" + round + "-", 10);
                 assertEquals(50_010 + 10L * round, nodes.agree());

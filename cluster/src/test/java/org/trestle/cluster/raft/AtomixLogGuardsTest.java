@@ -24,9 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogCluster;
 import org.trestle.cluster.log.LogCluster.Node;
-import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.log.RecordingMachine;
+import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.log.StateMachine;
 
 /** Tests of the guards that the engine adds to Atomix for commands, compaction, snapshots and their encoding. */
@@ -34,8 +34,9 @@ final class AtomixLogGuardsTest {
     @TempDir
     Path directory = Path.of("unset");
 
-    private static LogEngine engine() {
-        return new AtomixEngine(new AtomixEngine.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), why -> {}, null));
+    private static ReplicatedLogFactory engine() {
+        return new AtomixLogFactory(
+                new AtomixLogFactory.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), why -> {}, null));
     }
 
     private LogCluster nodes(int kept) {
@@ -45,10 +46,10 @@ final class AtomixLogGuardsTest {
 
     @Test
     void aCommandWhoseSessionWasLostTakesEffectOnce() {
-        AtomixEngine.Options options =
-                new AtomixEngine.Options(1 << 20, 600 << 10, Duration.ofSeconds(1), why -> {}, null);
+        AtomixLogFactory.Options options =
+                new AtomixLogFactory.Options(1 << 20, 600 << 10, Duration.ofSeconds(1), why -> {}, null);
         try (LogCluster nodes = new LogCluster(
-                        directory, () -> new AtomixEngine(options), RecordingMachine::new, LogCluster.TUNING)
+                        directory, () -> new AtomixLogFactory(options), RecordingMachine::new, LogCluster.TUNING)
                 .form(3)) {
             Node leader = nodes.leader();
             Node cut = nodes.follower();
@@ -114,10 +115,13 @@ final class AtomixLogGuardsTest {
     @Test
     void manyCommandsNeedBoundedMemoryAndDisk() throws IOException {
         int total = Boolean.getBoolean("trestle.long") ? 1_000_000 : 200_000;
-        AtomixEngine.Options options =
-                new AtomixEngine.Options(8 << 20, 640 << 10, Duration.ofSeconds(30), why -> {}, null);
+        AtomixLogFactory.Options options =
+                new AtomixLogFactory.Options(8 << 20, 640 << 10, Duration.ofSeconds(30), why -> {}, null);
         try (LogCluster nodes = new LogCluster(
-                        directory, () -> new AtomixEngine(options), () -> new RecordingMachine(10), LogCluster.TUNING)
+                        directory,
+                        () -> new AtomixLogFactory(options),
+                        () -> new RecordingMachine(10),
+                        LogCluster.TUNING)
                 .form(3)) {
             Node leader = nodes.leader();
             for (int done = 0; done < total; done += 20_000) {
@@ -264,10 +268,10 @@ final class AtomixLogGuardsTest {
 
     @Test
     void anIdleLogIsCompactedBeforeItsSegmentIsFull() {
-        AtomixEngine.Options lively =
-                new AtomixEngine.Options(8 << 20, 600 << 10, Duration.ofSeconds(2), why -> {}, null);
+        AtomixLogFactory.Options lively =
+                new AtomixLogFactory.Options(8 << 20, 600 << 10, Duration.ofSeconds(2), why -> {}, null);
         try (LogCluster nodes = new LogCluster(
-                        directory, () -> new AtomixEngine(lively), RecordingMachine::new, LogCluster.TUNING)
+                        directory, () -> new AtomixLogFactory(lively), RecordingMachine::new, LogCluster.TUNING)
                 .form(3)) {
             for (int i = 0; i < IdleSegmentRoller.ENTRIES; i++) {
                 LogCluster.submit(nodes.get(0), i + "-", 1);

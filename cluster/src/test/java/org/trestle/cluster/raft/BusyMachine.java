@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.log.LogEngine.Start;
 import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.raft.EngineCluster.Node;
 
 /**

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.log.LogCluster;
 import org.trestle.cluster.log.LogCluster.Node;
-import org.trestle.cluster.log.LogEngine;
-import org.trestle.cluster.log.LogEngine.Start;
 import org.trestle.cluster.log.RecordingMachine;
+import org.trestle.cluster.log.ReplicatedLogFactory;
+import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 
 /** A corrupt log is reported with file and position, and only unacknowledged entries are truncated. */
 final class DiskDamageTest {
@@ -32,9 +32,9 @@ final class DiskDamageTest {
     private LogCluster nodes = new LogCluster(directory, this::engine, RecordingMachine::new, LogCluster.TUNING);
     private Node node = nodes.add();
 
-    private LogEngine engine() {
-        return new AtomixEngine(
-                new AtomixEngine.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), halts::add, space::get));
+    private ReplicatedLogFactory engine() {
+        return new AtomixLogFactory(
+                new AtomixLogFactory.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), halts::add, space::get));
     }
 
     @BeforeEach
@@ -66,7 +66,7 @@ final class DiskDamageTest {
     }
 
     private int end(Path path) throws Exception {
-        return SegmentScan.of(path, 600 << 10).end;
+        return LogSegmentScanner.of(path, 600 << 10).end;
     }
 
     private String refusal() {
@@ -143,7 +143,7 @@ final class DiskDamageTest {
         node.restart();
         LogCluster.submit(node, "after-", 1);
         assertEquals(before + 1, node.tally().count());
-        assertTrue(SegmentScan.of(newest, 600 << 10).clean);
+        assertTrue(LogSegmentScanner.of(newest, 600 << 10).clean);
     }
 
     @Test

@@ -13,9 +13,9 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.log.LogEngine.Start;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.log.ReplicatedLog;
+import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.sim.SimNetwork;
 import org.trestle.cluster.sim.SimProcess;
 import org.trestle.cluster.sim.SimTimers;
@@ -90,7 +90,7 @@ final class EngineCluster {
         node.transport = transport;
         nodes.values().forEach(each -> each.transport.addresses(addressBook));
         SimWorld.process = process;
-        AtomixEngine engine = new AtomixEngine(new AtomixEngine.Options(
+        AtomixLogFactory engine = new AtomixLogFactory(new AtomixLogFactory.Options(
                 SEGMENT,
                 ENTRY,
                 Duration.ofSeconds(30),

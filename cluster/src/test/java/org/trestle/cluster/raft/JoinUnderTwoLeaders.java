@@ -4,8 +4,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.log.LogEngine.Start;
 import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.raft.EngineCluster.Node;
 import org.trestle.cluster.sim.SimNetwork.Fate;
 

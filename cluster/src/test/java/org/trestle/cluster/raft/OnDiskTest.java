@@ -39,10 +39,10 @@ final class OnDiskTest {
     }
 
     private LogCluster nodes() {
-        AtomixEngine.Options options =
-                new AtomixEngine.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), halts::add, null);
+        AtomixLogFactory.Options options =
+                new AtomixLogFactory.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), halts::add, null);
         return new LogCluster(
-                directory, () -> new AtomixEngine(options), () -> new RecordingMachine(10), LogCluster.TUNING);
+                directory, () -> new AtomixLogFactory(options), () -> new RecordingMachine(10), LogCluster.TUNING);
     }
 
     private List<RecordedEvent> forced(Runnable work) throws IOException {

@@ -18,10 +18,10 @@ final class RaftMessageKinds {
             "OpenSessionRequest",
             "CommandRequest",
             "KeepAliveRequest",
-            RaftHandler.VOTERS,
+            RaftMessageDispatcher.VOTERS,
             LeadershipTransfer.RELEASE,
             LeadershipTransfer.START_ELECTION,
-            RaftHandler.MEMBER_STARTED);
+            RaftMessageDispatcher.MEMBER_STARTED);
 
     private RaftMessageKinds() {}
 

@@ -5,12 +5,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ListenerRegistration;
 
 /** The session directory of a cluster of one, in memory: every write is complete when the call returns. */
-public final class LocalDirectory implements Directory {
+public final class LocalDirectory implements ClusterSessionDirectory {
     private final LocalNode node;
 
     public LocalDirectory() {
@@ -88,7 +88,7 @@ public final class LocalDirectory implements Directory {
     }
 
     @Override
-    public Subscription listen(Listener listener) {
+    public ListenerRegistration listen(Listener listener) {
         return node.directory().listen(listener);
     }
 }

@@ -9,8 +9,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.StateMachine;
@@ -76,7 +76,7 @@ public final class LocalLog implements ReplicatedLog {
     }
 
     @Override
-    public Subscription onChange(Consumer<LogStatus> listener) {
+    public ListenerRegistration onChange(Consumer<LogStatus> listener) {
         return () -> {};
     }
 

@@ -8,7 +8,7 @@ import org.trestle.cluster.state.ApplyBarrier;
 import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberCommandSubmitter;
 import org.trestle.cluster.state.MemberRecord;
-import org.trestle.cluster.state.StateDirectory;
+import org.trestle.cluster.state.StateMachineSessionDirectory;
 import org.trestle.cluster.state.StateMachineTables;
 
 /**
@@ -21,7 +21,8 @@ public final class LocalNode {
     private final LocalLog log = new LocalLog(SELF, state);
     private final ApplyBarrier alone = index -> CompletableFuture.completedFuture(null);
     private final StateMachineTables tables = new StateMachineTables(state, () -> log, alone);
-    private final StateDirectory directory = new StateDirectory(state, () -> log, () -> SELF, alone);
+    private final StateMachineSessionDirectory directory =
+            new StateMachineSessionDirectory(state, () -> log, () -> SELF, alone);
     private final MemberCommandSubmitter nodes = new MemberCommandSubmitter(() -> log);
 
     public LocalNode() {
@@ -38,7 +39,7 @@ public final class LocalNode {
         return tables;
     }
 
-    public StateDirectory directory() {
+    public StateMachineSessionDirectory directory() {
         return directory;
     }
 

@@ -7,8 +7,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
 
@@ -80,7 +80,7 @@ public final class LocalTables implements Tables {
     }
 
     @Override
-    public Subscription watch(String table, BiConsumer<@Nullable Row, @Nullable Row> listener) {
+    public ListenerRegistration watch(String table, BiConsumer<@Nullable Row, @Nullable Row> listener) {
         return node.tables().watch(table, listener);
     }
 
@@ -90,7 +90,7 @@ public final class LocalTables implements Tables {
     }
 
     @Override
-    public Subscription onBatchApplied(Runnable task) {
+    public ListenerRegistration onBatchApplied(Runnable task) {
         return node.tables().onBatchApplied(task);
     }
 

@@ -7,10 +7,10 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.log.ReplicatedLog;
+import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
@@ -22,7 +22,7 @@ import org.trestle.cluster.transport.PeerTransport;
  *
  * <p>All calls for one log, including those from its transport and timers, must come from one thread.
  */
-public final class MemoryEngine implements LogEngine {
+public final class MemoryEngine implements ReplicatedLogFactory {
     private final Map<Path, MemoryDisk> disks = new HashMap<>();
     private final Random random;
     private int compactAfter = 64;

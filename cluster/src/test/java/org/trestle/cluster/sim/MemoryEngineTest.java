@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.log.LogEngine.Start;
+import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 
 final class MemoryEngineTest {
     private final TestCluster cluster = new TestCluster(7).form(3);

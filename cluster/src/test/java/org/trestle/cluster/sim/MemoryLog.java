@@ -15,13 +15,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.LogStatus.Member;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.log.ReplicatedLog;
+import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.sim.MemoryDisk.Entry;
 import org.trestle.cluster.sim.MemoryDisk.Kind;
@@ -84,7 +84,7 @@ final class MemoryLog implements ReplicatedLog {
         this.commands = new MemoryCommands(this, applier, setting, process);
     }
 
-    void start(LogEngine.Start start) {
+    void start(ReplicatedLogFactory.Start start) {
         long now = setting.timers.nanos();
         lastLeaderContact = now - setting.tuning.election().toNanos();
         quorumContactNanos = lastLeaderContact;
@@ -99,7 +99,7 @@ final class MemoryLog implements ReplicatedLog {
             votes.elect(false, true);
             return now(new byte[0]);
         });
-        if (start == LogEngine.Start.BOOTSTRAP && disk.isEmpty()) {
+        if (start == ReplicatedLogFactory.Start.BOOTSTRAP && disk.isEmpty()) {
             disk.term = 1;
             disk.append(new Entry(
                     1, 1, Kind.MEMBERS, commands.request(), new byte[0], List.of(new Member(setting.self, true))));
@@ -485,7 +485,7 @@ final class MemoryLog implements ReplicatedLog {
     }
 
     @Override
-    public Subscription onChange(Consumer<LogStatus> listener) {
+    public ListenerRegistration onChange(Consumer<LogStatus> listener) {
         listeners.add(listener);
         return () -> listeners.remove(listener);
     }

@@ -18,9 +18,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.transport.PeerException;
 import org.trestle.cluster.transport.PeerException.Kind;
 import org.trestle.cluster.transport.PeerTransport;
@@ -202,7 +202,7 @@ final class SimPeer implements PeerTransport {
     }
 
     @Override
-    public Subscription onRefused(Consumer<NodeId> listener) {
+    public ListenerRegistration onRefused(Consumer<NodeId> listener) {
         refusals.add(listener);
         return () -> refusals.remove(listener);
     }

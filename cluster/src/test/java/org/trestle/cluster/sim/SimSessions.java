@@ -5,8 +5,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.MemberCommandSubmitter;
 
@@ -44,14 +44,14 @@ final class SimSessions {
     SimSessions(TestNode node, Watch watch) {
         this.node = node;
         this.watch = watch;
-        node.directory().listen(new Directory.Listener() {
+        node.directory().listen(new ClusterSessionDirectory.Listener() {
             @Override
-            public void unbound(Binding binding, Directory.Cause cause) {
+            public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
                 end(jid(binding.account(), binding.resource()), binding.session());
             }
 
             @Override
-            public void detached(ComponentConnectionEntry attachment, Directory.Cause cause) {
+            public void detached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
                 connections.remove(attachment.connection());
             }
 

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.log.LogEngine.Start;
+import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 
 /**
  * One seeded simulation of a cluster. Sessions come and go and tables are written, while nodes and links keep failing.

@@ -12,8 +12,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.log.LogEngine.Start;
 import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.state.MemberRecord;
 
 /**

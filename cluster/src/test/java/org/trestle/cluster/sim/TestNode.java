@@ -11,7 +11,7 @@ import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberCommandSubmitter;
 import org.trestle.cluster.state.MemberRecord;
-import org.trestle.cluster.state.StateDirectory;
+import org.trestle.cluster.state.StateMachineSessionDirectory;
 import org.trestle.cluster.state.StateMachineTables;
 import org.trestle.cluster.transport.PeerTransport;
 
@@ -22,7 +22,7 @@ public final class TestNode {
     private final PeerTransport transport;
     private final ClusterState state = new ClusterState();
     private final StateMachineTables tables;
-    private final StateDirectory directory;
+    private final StateMachineSessionDirectory directory;
     private final MemberCommandSubmitter nodes;
     private @Nullable ReplicatedLog log;
 
@@ -31,7 +31,8 @@ public final class TestNode {
         this.process = process;
         this.transport = transport;
         this.tables = new StateMachineTables(state, this::log, index -> cluster.everywhere(this, index));
-        this.directory = new StateDirectory(state, this::log, this::id, index -> cluster.everywhere(this, index));
+        this.directory =
+                new StateMachineSessionDirectory(state, this::log, this::id, index -> cluster.everywhere(this, index));
         this.nodes = new MemberCommandSubmitter(this::log);
     }
 
@@ -96,7 +97,7 @@ public final class TestNode {
         return tables;
     }
 
-    public StateDirectory directory() {
+    public StateMachineSessionDirectory directory() {
         return directory;
     }
 

@@ -5,13 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 
 /** Records every event as a line of text. */
-final class EventRecorder implements Directory.Listener, NodeListener {
+final class EventRecorder implements ClusterSessionDirectory.Listener, MemberStatusListener {
     private final List<String> lines = new ArrayList<>();
 
     static EventRecorder of(ClusterState state) {
@@ -48,7 +48,7 @@ final class EventRecorder implements Directory.Listener, NodeListener {
     }
 
     @Override
-    public void unbound(Binding binding, Directory.Cause cause) {
+    public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         lines.add("unbound " + binding.session() + " " + cause);
     }
 
@@ -68,7 +68,7 @@ final class EventRecorder implements Directory.Listener, NodeListener {
     }
 
     @Override
-    public void detached(ComponentConnectionEntry attachment, Directory.Cause cause) {
+    public void detached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
         lines.add("detached " + attachment.connection() + " " + cause);
     }
 

@@ -34,7 +34,8 @@ final class FacadesTest {
     private final List<CompletableFuture<Void>> waiting = new ArrayList<>();
     private final StateMachineTables tables = new StateMachineTables(state, () -> log, this::everywhere);
     private final MemberCommandSubmitter nodes = new MemberCommandSubmitter(() -> log);
-    private final StateDirectory directory = new StateDirectory(state, () -> log, () -> A, this::everywhere);
+    private final StateMachineSessionDirectory directory =
+            new StateMachineSessionDirectory(state, () -> log, () -> A, this::everywhere);
 
     FacadesTest() {
         nodes.up(TestMachine.member(A, 1));
@@ -124,18 +125,19 @@ final class FacadesTest {
     @Test
     void aBindAlwaysWaitsForThePreviousOwner() {
         List<NodeId> owners = new ArrayList<>();
-        StateDirectory strict = new StateDirectory(state, () -> log, () -> A, new ApplyBarrier() {
-            @Override
-            public CompletionStage<Void> awaitAppliedEverywhere(long index) {
-                return CompletableFuture.completedFuture(null);
-            }
+        StateMachineSessionDirectory strict =
+                new StateMachineSessionDirectory(state, () -> log, () -> A, new ApplyBarrier() {
+                    @Override
+                    public CompletionStage<Void> awaitAppliedEverywhere(long index) {
+                        return CompletableFuture.completedFuture(null);
+                    }
 
-            @Override
-            public CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
-                owners.add(owner);
-                return CompletableFuture.completedFuture(null);
-            }
-        });
+                    @Override
+                    public CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
+                        owners.add(owner);
+                        return CompletableFuture.completedFuture(null);
+                    }
+                });
         now(strict.bind("a@x", "r", "s1", NONE));
         assertEquals(List.of(), owners);
         now(strict.bind("a@x", "r", "s2", NONE));

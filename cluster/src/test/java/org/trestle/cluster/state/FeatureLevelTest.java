@@ -25,7 +25,7 @@ final class FeatureLevelTest {
     }
 
     private SortedRows rows() {
-        return machine.state.tables().table(StateBudget.TABLE);
+        return machine.state.tables().table(ReplicatedStateMemoryBudget.TABLE);
     }
 
     @Test

@@ -10,7 +10,7 @@ import static org.trestle.cluster.state.TestMachine.C;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.StateMachineResult.Status;
 
@@ -53,7 +53,7 @@ final class MemberCommandSubmitterTest {
         machine.attach(A, "c1");
         machine.attach(B, "c2");
         EventRecorder journal = EventRecorder.of(state);
-        state.listen(new Directory.Listener() {
+        state.listen(new ClusterSessionDirectory.Listener() {
             @Override
             public void nodeLost(NodeId node) {
                 assertEquals(0, state.sessions().size(), "the view has changed before the first event");

@@ -10,8 +10,8 @@ import static org.trestle.cluster.state.TestMachine.B;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.StateMachineResult.Status;
 
@@ -126,7 +126,7 @@ final class SessionCommandsTest {
     @Test
     void aListenerThatFailsDoesNotStopTheOthers() {
         TestMachine other = TestMachine.withTwoNodes();
-        other.state.listen(new Directory.Listener() {
+        other.state.listen(new ClusterSessionDirectory.Listener() {
             @Override
             public void bound(Binding binding) {
                 throw new IllegalStateException("expected by this test");

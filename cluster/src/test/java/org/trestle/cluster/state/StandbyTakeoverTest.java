@@ -36,8 +36,9 @@ final class StandbyTakeoverTest {
     }
 
     private void put(String key, String value) {
-        machine.apply(new Command.Write(
-                Change.of().put(StateBudget.TABLE, key, TestMachine.utf8(value)).build()));
+        machine.apply(new Command.Write(Change.of()
+                .put(ReplicatedStateMemoryBudget.TABLE, key, TestMachine.utf8(value))
+                .build()));
     }
 
     private void assignStandby(NodeId standby, NodeId from) {

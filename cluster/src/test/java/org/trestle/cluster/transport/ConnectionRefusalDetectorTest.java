@@ -53,7 +53,7 @@ final class ConnectionRefusalDetectorTest {
             try {
                 Throwable failure = new Bootstrap()
                         .group(group)
-                        .channel(LinkContext.socketType(group))
+                        .channel(PeerLinkDependencies.socketType(group))
                         .handler(new ChannelInboundHandlerAdapter())
                         .connect(InetAddress.getLoopbackAddress(), closed)
                         .await()

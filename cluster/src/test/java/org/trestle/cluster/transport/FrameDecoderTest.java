@@ -43,7 +43,7 @@ final class FrameDecoderTest {
     private static byte[] frame(FrameKind kind, String subject, long id, String body) {
         byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
         ByteBuf out = Unpooled.buffer();
-        Frames.head(out, kind, subject, id, bytes.length);
+        FrameWireFormat.head(out, kind, subject, id, bytes.length);
         out.writeBytes(bytes);
         return ByteBufUtil.getBytes(out);
     }
@@ -85,16 +85,17 @@ final class FrameDecoderTest {
 
     @Test
     void acceptsTheMaximumFrameSizeAndNoMore() {
-        feed(frame(FrameKind.TELL, "s", 0, "x".repeat(LIMIT - Frames.FIXED - 1)));
+        feed(frame(FrameKind.TELL, "s", 0, "x".repeat(LIMIT - FrameWireFormat.FIXED - 1)));
         assertEquals(1, seen.frames.size());
-        feed(frame(FrameKind.TELL, "s", 0, "x".repeat(LIMIT - Frames.FIXED)));
+        feed(frame(FrameKind.TELL, "s", 0, "x".repeat(LIMIT - FrameWireFormat.FIXED)));
         assertEquals(1, seen.frames.size());
         assertTrue(seen.faults.get(0).contains("the limit is 1000"), seen.faults.toString());
     }
 
     @Test
     void refusesAnExcessiveLengthBeforeBufferingTheBody() {
-        for (int length : new int[] {0, 1, Frames.FIXED - 1, LIMIT + 1, Integer.MAX_VALUE, -1, Integer.MIN_VALUE}) {
+        for (int length :
+                new int[] {0, 1, FrameWireFormat.FIXED - 1, LIMIT + 1, Integer.MAX_VALUE, -1, Integer.MIN_VALUE}) {
             Seen hostile = new Seen();
             EmbeddedChannel link = new EmbeddedChannel(new FrameDecoder(LIMIT, hostile));
             link.writeInbound(Unpooled.buffer().writeInt(length));

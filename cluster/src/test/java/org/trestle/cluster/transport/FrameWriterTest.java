@@ -64,7 +64,7 @@ final class FrameWriterTest {
         assertEquals(1, counting.writes, "in one buffer");
         channel.runPendingTasks();
         assertEquals(1, counting.flushes);
-        assertEquals(100 * (Frames.overhead("bus") + 100), written().length);
+        assertEquals(100 * (FrameWireFormat.overhead("bus") + 100), written().length);
     }
 
     @Test
@@ -74,7 +74,7 @@ final class FrameWriterTest {
         outbox.flush();
         channel.runPendingTasks();
         assertEquals(1, counting.flushes);
-        assertEquals(Frames.overhead("bus") + 100, written().length);
+        assertEquals(FrameWireFormat.overhead("bus") + 100, written().length);
     }
 
     @Test

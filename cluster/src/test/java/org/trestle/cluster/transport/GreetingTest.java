@@ -46,7 +46,7 @@ final class GreetingTest {
         socket.setSoTimeout(60_000);
         socket.setEnabledProtocols(new String[] {"TLSv1.3"});
         ByteBuf out = Unpooled.buffer();
-        Frames.head(out, FrameKind.HELLO, "", 0, bytes.length);
+        FrameWireFormat.head(out, FrameKind.HELLO, "", 0, bytes.length);
         for (int each : bytes) {
             out.writeByte(each);
         }
@@ -55,20 +55,20 @@ final class GreetingTest {
     }
 
     private static int version(SSLSocket socket) throws Exception {
-        byte[] greeting = socket.getInputStream().readNBytes(Frames.LENGTH + Frames.FIXED + 1);
-        assertEquals(Frames.LENGTH + Frames.FIXED + 1, greeting.length);
+        byte[] greeting = socket.getInputStream().readNBytes(FrameWireFormat.LENGTH + FrameWireFormat.FIXED + 1);
+        assertEquals(FrameWireFormat.LENGTH + FrameWireFormat.FIXED + 1, greeting.length);
         return greeting[greeting.length - 1];
     }
 
     @Test
     void aLaterReleaseThatSupportsThisVersionIsAccepted() throws Exception {
-        try (SSLSocket socket = greet(Frames.VERSION + 7, REQUESTS, Frames.VERSION)) {
-            assertEquals(Frames.VERSION, version(socket));
+        try (SSLSocket socket = greet(FrameWireFormat.VERSION + 7, REQUESTS, FrameWireFormat.VERSION)) {
+            assertEquals(FrameWireFormat.VERSION, version(socket));
             ByteBuf question = Unpooled.buffer();
-            Frames.head(question, FrameKind.REQUEST, "echo", 5, 3);
+            FrameWireFormat.head(question, FrameKind.REQUEST, "echo", 5, 3);
             question.writeBytes(new byte[] {1, 2, 3});
             socket.getOutputStream().write(ByteBufUtil.getBytes(question));
-            byte[] answer = socket.getInputStream().readNBytes(Frames.LENGTH + Frames.FIXED + 3);
+            byte[] answer = socket.getInputStream().readNBytes(FrameWireFormat.LENGTH + FrameWireFormat.FIXED + 3);
             assertArrayEquals(
                     new byte[] {1, 2, 3}, java.util.Arrays.copyOfRange(answer, answer.length - 3, answer.length));
         }
@@ -76,17 +76,17 @@ final class GreetingTest {
 
     @Test
     void releasesWithoutACommonVersionAreRefused() throws Exception {
-        try (SSLSocket later = greet(Frames.VERSION + 7, REQUESTS, Frames.VERSION + 1)) {
-            assertEquals(Frames.VERSION, version(later));
+        try (SSLSocket later = greet(FrameWireFormat.VERSION + 7, REQUESTS, FrameWireFormat.VERSION + 1)) {
+            assertEquals(FrameWireFormat.VERSION, version(later));
             assertEquals(-1, later.getInputStream().read());
         }
         // The first release sent its version without an oldest one.
         try (SSLSocket first = greet(1, REQUESTS)) {
-            assertEquals(Frames.VERSION, version(first));
+            assertEquals(FrameWireFormat.VERSION, version(first));
             assertEquals(-1, first.getInputStream().read());
         }
         assertEquals(2, mesh.rejected(TransportMeters.Reason.MALFORMED));
-        String words = Frames.incompatibleMessage(1);
+        String words = FrameWireFormat.incompatibleMessage(1);
         assertTrue(words.contains("version 1") && words.contains("stop all nodes"), words);
     }
 }

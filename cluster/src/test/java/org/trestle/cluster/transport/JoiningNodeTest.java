@@ -320,8 +320,8 @@ final class JoiningNodeTest {
         policy.open = true;
         for (FrameKind kind : List.of(FrameKind.HELLO, FrameKind.TELL, FrameKind.RESPONSE, FrameKind.FAILURE)) {
             ByteBuf out = Unpooled.buffer();
-            Frames.head(out, kind, "hello", 0, 2);
-            out.writeByte(Frames.VERSION).writeByte(LinkRole.REQUESTS.code());
+            FrameWireFormat.head(out, kind, "hello", 0, 2);
+            out.writeByte(FrameWireFormat.VERSION).writeByte(PeerLinkType.REQUESTS.code());
             try (SSLSocket socket = guestSocket(JoinAuthenticationMethod.INVITED)) {
                 socket.getOutputStream().write(ByteBufUtil.getBytes(out));
                 assertEquals(-1, socket.getInputStream().read(), kind.name());
@@ -333,8 +333,8 @@ final class JoiningNodeTest {
             return new CompletableFuture<>();
         });
         ByteBuf out = Unpooled.buffer();
-        Frames.head(out, FrameKind.REQUEST, "twice", 1, 0);
-        Frames.head(out, FrameKind.REQUEST, "twice", 2, 0);
+        FrameWireFormat.head(out, FrameKind.REQUEST, "twice", 1, 0);
+        FrameWireFormat.head(out, FrameKind.REQUEST, "twice", 2, 0);
         try (SSLSocket socket = guestSocket(JoinAuthenticationMethod.INVITED)) {
             socket.getOutputStream().write(ByteBufUtil.getBytes(out));
             assertEquals(-1, socket.getInputStream().read());

@@ -38,11 +38,11 @@ final class RedialTest {
         }
     }
 
-    private RequestLink link(int port, TransportIdentity identity) {
-        LinkContext context =
-                new LinkContext(mesh.group, null, time, LIMITS, new TransportMeters(mesh.meters()), identity);
+    private PeerRequestSender link(int port, TransportIdentity identity) {
+        PeerLinkDependencies context =
+                new PeerLinkDependencies(mesh.group, null, time, LIMITS, new TransportMeters(mesh.meters()), identity);
         Peer peer = new Peer(B, new NodeAddress("127.0.0.1", port));
-        return new RequestLink(context, mesh.group.next(), peer, node -> {});
+        return new PeerRequestSender(context, mesh.group.next(), peer, node -> {});
     }
 
     /** Returns the next delay that is not a handshake timeout. */
@@ -58,7 +58,7 @@ final class RedialTest {
 
     @Test
     void backsOffUpToOneSecond() throws Exception {
-        RequestLink link = link(freePort(), mesh.identity(A));
+        PeerRequestSender link = link(freePort(), mesh.identity(A));
         link.loop().execute(link::connect);
         List<Long> pauses = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
@@ -72,7 +72,7 @@ final class RedialTest {
 
     @Test
     void connectsImmediatelyForARequest() throws Exception {
-        RequestLink link = link(freePort(), mesh.identity(A));
+        PeerRequestSender link = link(freePort(), mesh.identity(A));
         BlockingQueue<Long> refused = new LinkedBlockingQueue<>();
         link.context().refusedListeners.add(node -> refused.add(time.nanos()));
         link.loop().execute(link::connect);
@@ -113,7 +113,7 @@ final class RedialTest {
     @Test
     void doesNotReportAnUnsentRequestAsSent() throws Exception {
         try (ServerSocket silent = new ServerSocket(0)) {
-            RequestLink link = link(silent.getLocalPort(), mesh.identity(A));
+            PeerRequestSender link = link(silent.getLocalPort(), mesh.identity(A));
             CompletionStage<byte[]> answer = link.submit("s", new byte[0], Duration.ofMillis(200));
             while (!time.delays.take().equals(Duration.ofMillis(200))) {
                 continue;

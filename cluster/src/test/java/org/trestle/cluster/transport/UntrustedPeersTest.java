@@ -80,11 +80,11 @@ final class UntrustedPeersTest {
 
     private static byte[] question() {
         ByteBuf out = Unpooled.buffer();
-        Frames.head(out, FrameKind.HELLO, "", 0, 2);
-        out.writeByte(Frames.VERSION).writeByte(LinkRole.REQUESTS.code());
-        Frames.head(out, FrameKind.REQUEST, "echo", 1, 3);
+        FrameWireFormat.head(out, FrameKind.HELLO, "", 0, 2);
+        out.writeByte(FrameWireFormat.VERSION).writeByte(PeerLinkType.REQUESTS.code());
+        FrameWireFormat.head(out, FrameKind.REQUEST, "echo", 1, 3);
         out.writeBytes(new byte[] {1, 2, 3});
-        Frames.head(out, FrameKind.TELL, "echo", 0, 0);
+        FrameWireFormat.head(out, FrameKind.TELL, "echo", 0, 0);
         return ByteBufUtil.getBytes(out);
     }
 
@@ -198,14 +198,14 @@ final class UntrustedPeersTest {
     void disconnectsANodeThatMisusesALink() throws Exception {
         SSLSocket socket = client(credential(mesh.identity(B)));
         ByteBuf out = Unpooled.buffer();
-        Frames.head(out, FrameKind.HELLO, "", 0, 2);
-        out.writeByte(Frames.VERSION).writeByte(LinkRole.REQUESTS.code());
+        FrameWireFormat.head(out, FrameKind.HELLO, "", 0, 2);
+        out.writeByte(FrameWireFormat.VERSION).writeByte(PeerLinkType.REQUESTS.code());
         ByteBuf oneWayFrame = Unpooled.buffer();
-        Frames.head(oneWayFrame, FrameKind.TELL, "echo", 0, 0);
+        FrameWireFormat.head(oneWayFrame, FrameKind.TELL, "echo", 0, 0);
         try (socket) {
             socket.getOutputStream().write(ByteBufUtil.getBytes(out));
-            byte[] greeting = socket.getInputStream().readNBytes(Frames.LENGTH + Frames.FIXED + 1);
-            assertEquals(Frames.VERSION, greeting[greeting.length - 1]);
+            byte[] greeting = socket.getInputStream().readNBytes(FrameWireFormat.LENGTH + FrameWireFormat.FIXED + 1);
+            assertEquals(FrameWireFormat.VERSION, greeting[greeting.length - 1]);
             socket.getOutputStream().write(ByteBufUtil.getBytes(oneWayFrame));
             assertEquals(-1, socket.getInputStream().read());
         }

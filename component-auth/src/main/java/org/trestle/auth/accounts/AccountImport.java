@@ -125,7 +125,7 @@ final class AccountImport {
      * function and, if SASLprep changes the password, keys for that form too.
      */
     private boolean hasPassword(Row row, String password) {
-        ScramKeys keys = AlternatePasswordKeys.with(AccountRow.decode(row).keys(), tables, row.key());
+        ScramKeys keys = AlternateScramKeyStore.with(AccountRow.decode(row).keys(), tables, row.key());
         boolean hasAllForms = keys.alternate() != null || SaslPrep.of(password).equals(password);
         return keys.isComplete() && hasAllForms && KeyDerivation.matchesNow(keys.sha1(), password);
     }
@@ -149,13 +149,13 @@ final class AccountImport {
                 change.put(ReplicatedAccountStore.TABLE, account.getKey(), value, Change.ABSENT);
                 DeletedAccountTombstones.requireClean(change, account.getKey());
                 deleteLeftovers(change, account.getKey());
-                AlternatePasswordKeys.write(change, account.getKey(), account.getValue(), tables);
+                AlternateScramKeyStore.write(change, account.getKey(), account.getValue(), tables);
                 fresh++;
             } else if (Arrays.equals(row.value(), value)) {
                 before++;
             } else if (passwords) {
                 change.put(ReplicatedAccountStore.TABLE, account.getKey(), value, row.version());
-                AlternatePasswordKeys.write(change, account.getKey(), account.getValue(), tables);
+                AlternateScramKeyStore.write(change, account.getKey(), account.getValue(), tables);
                 changed++;
             }
         }
@@ -184,7 +184,7 @@ final class AccountImport {
      */
     private void deleteLeftovers(Change.Builder change, String jid) {
         for (Row leftover : new AccountData(tables).of(jid)) {
-            if (!leftover.table().equals(AlternatePasswordKeys.TABLE)) {
+            if (!leftover.table().equals(AlternateScramKeyStore.TABLE)) {
                 change.delete(leftover.table(), leftover.key());
             }
         }

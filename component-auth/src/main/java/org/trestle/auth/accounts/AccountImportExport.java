@@ -165,10 +165,10 @@ public final class AccountImportExport {
         change.put(ReplicatedAccountStore.TABLE, jid, new AccountRow(false, keys).encode(), Change.ABSENT);
         DeletedAccountTombstones.requireClean(change, jid);
         for (Row leftover : new AccountData(tables).of(jid)) {
-            if (!leftover.table().equals(AlternatePasswordKeys.TABLE)) {
+            if (!leftover.table().equals(AlternateScramKeyStore.TABLE)) {
                 change.delete(leftover.table(), leftover.key());
             }
         }
-        AlternatePasswordKeys.write(change, jid, keys, tables);
+        AlternateScramKeyStore.write(change, jid, keys, tables);
     }
 }

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import org.trestle.auth.fast.FastTokenStore;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ListenerRegistration;
 
 /**
  * The cluster's accounts, by bare JID. Stages fail with {@link AccountException} or
@@ -103,5 +103,5 @@ public interface Accounts {
     /**
      * Passes the bare JID of each deleted account to the listener, on the apply thread. The listener must not block.
      */
-    Subscription onDeleted(Consumer<String> listener);
+    ListenerRegistration onDeleted(Consumer<String> listener);
 }

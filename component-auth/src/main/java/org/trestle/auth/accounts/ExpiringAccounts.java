@@ -11,8 +11,8 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 
 /**
@@ -41,7 +41,7 @@ public final class ExpiringAccounts implements AutoCloseable {
     private final ConcurrentSkipListSet<Expiry> expiries = new ConcurrentSkipListSet<>();
     private final Map<String, Expiry> known = new ConcurrentHashMap<>();
     private final AtomicBoolean removing = new AtomicBoolean();
-    private final Subscription subscription;
+    private final ListenerRegistration subscription;
 
     public ExpiringAccounts(Tables tables) {
         this.tables = tables;

@@ -118,7 +118,7 @@ public final class ExternalAccountStore {
                     jid,
                     row.encode(),
                     state.account().version());
-            AlternatePasswordKeys.write(change, jid, ScramKeys.NONE, tables);
+            AlternateScramKeyStore.write(change, jid, ScramKeys.NONE, tables);
         }
         change.put(
                 LINKS,

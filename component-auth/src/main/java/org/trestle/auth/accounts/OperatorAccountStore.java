@@ -48,7 +48,7 @@ public final class OperatorAccountStore implements Credentials {
             return ReplicatedAccountStore.keys(derivation, password)
                     .thenCompose(keys -> tables.commit(Change.of()
                             .put(TABLE, key, encode(role, keys), Change.ABSENT)
-                            .put(SshAccess.TABLE, key, SshAccess.NO_KEYS)
+                            .put(SshAccessStore.TABLE, key, SshAccessStore.NO_KEYS)
                             .build()))
                     .thenCompose(outcome -> outcome.applied()
                             ? CompletableFuture.completedFuture(new Operator(key, role))
@@ -71,7 +71,7 @@ public final class OperatorAccountStore implements Credentials {
                 name,
                 row -> written(Change.of()
                         .delete(TABLE, row.key(), row.version())
-                        .delete(SshAccess.TABLE, row.key())
+                        .delete(SshAccessStore.TABLE, row.key())
                         .build()));
     }
 

@@ -25,12 +25,12 @@ import org.trestle.auth.scram.ScramKey;
 import org.trestle.auth.scram.ScramKeys;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateFullException;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
 
 /** Stores accounts in the replicated table {@code users}, which maps a bare JID to an {@link AccountRow}. */
 public final class ReplicatedAccountStore implements Accounts, Credentials {
@@ -45,7 +45,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     private final InstantSource clock;
     private final ServedDomains domains;
     private final DeletedAccountTombstones deletedNames;
-    private final MissingScramKeyCounts missingKeys;
+    private final AccountsWithoutScramKeyCounter missingKeys;
     private final FastTokenStore tokens;
     private final ExternalAccountStore external;
 
@@ -80,7 +80,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         this.derivation = derivation;
         this.accountData = new AccountData(tables);
         this.external = new ExternalAccountStore(tables);
-        this.missingKeys = new MissingScramKeyCounts(tables);
+        this.missingKeys = new AccountsWithoutScramKeyCounter(tables);
         this.tokens = new FastTokenStore(tables, this, this::isTemporary, clock);
     }
 
@@ -93,7 +93,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     public CompletionStage<Account> addGuest(String jid, String password, Instant expiry) {
         // Admit guests at the lowest priority. Anybody who knows a call ID can obtain guest accounts, so they must not
         // use up the space for the accounts that operators add.
-        if (!tables.admits(Resource.STATE_ACCOUNTS, Priority.UNAUTHENTICATED)) {
+        if (!tables.admits(LimitedResource.STATE_ACCOUNTS, Priority.UNAUTHENTICATED)) {
             return CompletableFuture.failedFuture(new StateFullException(
                     "the server has no memory left for guests; try again when some of them have expired"));
         }
@@ -132,10 +132,10 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     private Change added(String key, AccountRow account, AccountStatus accountStatus, List<Row> leftovers) {
         Change.Builder change = Change.of().put(TABLE, key, account.encode(), Change.ABSENT);
         DeletedAccountTombstones.requireClean(change, key);
-        AlternatePasswordKeys.write(change, key, account.keys(), tables);
+        AlternateScramKeyStore.write(change, key, account.keys(), tables);
         boolean ordinary = accountStatus.equals(AccountStatus.DEFAULT);
         for (Row owned : leftovers) {
-            if (!owned.table().equals(AlternatePasswordKeys.TABLE)
+            if (!owned.table().equals(AlternateScramKeyStore.TABLE)
                     && (ordinary || !owned.table().equals(AccountStatus.TABLE))) {
                 change.delete(owned.table(), owned.key());
             }
@@ -255,7 +255,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     }
 
     private ScramKeys keys(Row row) {
-        return AlternatePasswordKeys.with(AccountRow.decode(row).keys(), tables, row.key());
+        return AlternateScramKeyStore.with(AccountRow.decode(row).keys(), tables, row.key());
     }
 
     @Override
@@ -361,7 +361,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     }
 
     @Override
-    public Subscription onDeleted(Consumer<String> listener) {
+    public ListenerRegistration onDeleted(Consumer<String> listener) {
         return tables.watch(TABLE, (before, after) -> {
             if (before != null && after == null) {
                 listener.accept(before.key());
@@ -399,7 +399,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         change.put(TABLE, row.key(), account.encode(), row.version());
         return written(
                 row.key(),
-                AlternatePasswordKeys.write(change, row.key(), account.keys(), tables)
+                AlternateScramKeyStore.write(change, row.key(), account.keys(), tables)
                         .build());
     }
 

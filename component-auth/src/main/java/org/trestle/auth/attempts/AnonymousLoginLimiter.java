@@ -17,9 +17,9 @@ public final class AnonymousLoginLimiter {
 
     private final Limits limits;
     private final LongSupplier nanoTime;
-    private final FailureCounts addresses;
-    private final FailureCounts all;
-    private final FailureCounts edges;
+    private final LoginFailureCounter addresses;
+    private final LoginFailureCounter all;
+    private final LoginFailureCounter edges;
     private final LongAdder refusedAddresses = new LongAdder();
     private final LongAdder refusedByNodeLimit = new LongAdder();
 
@@ -29,21 +29,22 @@ public final class AnonymousLoginLimiter {
      * @param perAddress for one IPv4 address or one IPv6 /64 network
      * @param perNode for all addresses together
      */
-    public record Limits(FailureRate perAddress, FailureRate perNode) {
-        public static final Limits DEFAULT =
-                new Limits(new FailureRate(500, Duration.ofMillis(100)), new FailureRate(5000, Duration.ofMillis(5)));
+    public record Limits(LoginFailureRateLimit perAddress, LoginFailureRateLimit perNode) {
+        public static final Limits DEFAULT = new Limits(
+                new LoginFailureRateLimit(500, Duration.ofMillis(100)),
+                new LoginFailureRateLimit(5000, Duration.ofMillis(5)));
     }
 
     /** Creates a limiter. {@code nanoTime} is a monotonic clock like {@link System#nanoTime}. */
     public AnonymousLoginLimiter(Limits limits, LongSupplier nanoTime) {
         this.limits = limits;
         this.nanoTime = nanoTime;
-        this.addresses = new FailureCounts(limits.perAddress(), MAX_TRACKED_ADDRESSES);
-        this.edges = new FailureCounts(
-                new FailureRate(
+        this.addresses = new LoginFailureCounter(limits.perAddress(), MAX_TRACKED_ADDRESSES);
+        this.edges = new LoginFailureCounter(
+                new LoginFailureRateLimit(
                         limits.perNode().failures(), limits.perNode().recovery().multipliedBy(2)),
                 MAX_TRACKED_ADDRESSES);
-        this.all = new FailureCounts(limits.perNode(), MAX_TRACKED_ADDRESSES);
+        this.all = new LoginFailureCounter(limits.perNode(), MAX_TRACKED_ADDRESSES);
     }
 
     /** Counts one login. Returns false and counts nothing if a limit is exceeded. */

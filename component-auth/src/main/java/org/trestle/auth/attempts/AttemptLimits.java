@@ -14,12 +14,15 @@ import java.time.Duration;
  *     further limited to one entry per 32 KiB of heap; the oldest entries of a full table are evicted
  */
 public record AttemptLimits(
-        FailureRate perAddress, FailureRate perAccountAndAddress, FailureRate perAccount, int remembered) {
+        LoginFailureRateLimit perAddress,
+        LoginFailureRateLimit perAccountAndAddress,
+        LoginFailureRateLimit perAccount,
+        int remembered) {
 
     public static final AttemptLimits DEFAULT = new AttemptLimits(
-            new FailureRate(50, Duration.ofSeconds(10)),
-            new FailureRate(10, Duration.ofMinutes(1)),
-            new FailureRate(100, Duration.ofMinutes(1)),
+            new LoginFailureRateLimit(50, Duration.ofSeconds(10)),
+            new LoginFailureRateLimit(10, Duration.ofMinutes(1)),
+            new LoginFailureRateLimit(100, Duration.ofMinutes(1)),
             50_000);
 
     public AttemptLimits {

@@ -21,11 +21,11 @@ public final class LoginRateLimiter {
 
     private final AttemptLimits limits;
     private final LongSupplier nanoTime;
-    private final FailureCounts addresses;
-    private final FailureCounts edges;
-    private final FailureRate perEdge;
-    private final FailureCounts pairs;
-    private final FailureCounts accounts;
+    private final LoginFailureCounter addresses;
+    private final LoginFailureCounter edges;
+    private final LoginFailureRateLimit perEdge;
+    private final LoginFailureCounter pairs;
+    private final LoginFailureCounter accounts;
     private final LongAdder refusedAddresses = new LongAdder();
     private final LongAdder refusedAccounts = new LongAdder();
 
@@ -33,13 +33,13 @@ public final class LoginRateLimiter {
     public LoginRateLimiter(AttemptLimits limits, LongSupplier nanoTime) {
         this.limits = limits;
         this.nanoTime = nanoTime;
-        this.addresses = new FailureCounts(limits.perAddress(), limits.remembered());
-        this.perEdge = new FailureRate(
+        this.addresses = new LoginFailureCounter(limits.perAddress(), limits.remembered());
+        this.perEdge = new LoginFailureRateLimit(
                 (int) Math.min(Integer.MAX_VALUE, (long) limits.perAddress().failures() * ADDRESSES_PER_EDGE),
                 Duration.ofNanos(Math.max(1, limits.perAddress().recovery().toNanos() / ADDRESSES_PER_EDGE)));
-        this.edges = new FailureCounts(perEdge, limits.remembered());
-        this.pairs = new FailureCounts(limits.perAccountAndAddress(), limits.remembered());
-        this.accounts = new FailureCounts(limits.perAccount(), limits.remembered());
+        this.edges = new LoginFailureCounter(perEdge, limits.remembered());
+        this.pairs = new LoginFailureCounter(limits.perAccountAndAddress(), limits.remembered());
+        this.accounts = new LoginFailureCounter(limits.perAccount(), limits.remembered());
     }
 
     /** Creates a limiter with the default limits and the system clock. */

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ListenerRegistration;
 
 /**
  * The cluster's call bridges, each with a name and a secret that all nodes share. Names have no domain part
@@ -57,5 +57,5 @@ public interface CallBridges {
      * Passes the name of each call bridge that was deleted or got a new secret to the listener, so that its connections
      * can be closed. The listener runs on the apply thread and must not block.
      */
-    Subscription onRevoked(Consumer<String> listener);
+    ListenerRegistration onRevoked(Consumer<String> listener);
 }

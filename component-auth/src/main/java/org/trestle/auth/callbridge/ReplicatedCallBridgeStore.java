@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.cluster.api.VersionedEncoding;
@@ -163,7 +163,7 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     }
 
     @Override
-    public Subscription onRevoked(Consumer<String> listener) {
+    public ListenerRegistration onRevoked(Consumer<String> listener) {
         return tables.watch(TABLE, (before, after) -> {
             if (before != null && (after == null || !MessageDigest.isEqual(before.value(), after.value()))) {
                 listener.accept(before.key());

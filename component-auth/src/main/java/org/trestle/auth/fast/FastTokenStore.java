@@ -72,15 +72,15 @@ public final class FastTokenStore {
     }
 
     /** Returns a client's tokens, including those that are no longer valid. */
-    public ClientTokens read(String jid, String client) {
+    public FastTokenSlots read(String jid, String client) {
         Row row = tables.get(TABLE, jid + "/" + client);
-        return row == null ? new ClientTokens(client, "", null, null, Change.ABSENT) : ClientTokens.decode(row);
+        return row == null ? new FastTokenSlots(client, "", null, null, Change.ABSENT) : FastTokenSlots.decode(row);
     }
 
     /** Returns the clients of an account that can log in with a token. */
-    public List<ClientTokens> list(String jid) {
+    public List<FastTokenSlots> list(String jid) {
         return tables.rows(TABLE, jid + "/").stream()
-                .map(ClientTokens::decode)
+                .map(FastTokenSlots::decode)
                 .filter(client -> canLogIn(jid, client))
                 .toList();
     }
@@ -121,7 +121,7 @@ public final class FastTokenStore {
      * Writes a client's tokens, and completes with true when every reachable node has them. Completes with false if the
      * row was changed since it was read, for example by a revocation.
      */
-    public CompletionStage<Boolean> write(String jid, ClientTokens client) {
+    public CompletionStage<Boolean> write(String jid, FastTokenSlots client) {
         Change.Builder change = Change.of();
         String key = jid + "/" + client.client();
         if (client.tokens().isEmpty()) {
@@ -154,9 +154,9 @@ public final class FastTokenStore {
      * new ID for every page load, and would otherwise displace the user's real devices.
      */
     private void evict(Change.Builder change, String jid, String except) {
-        List<ClientTokens> others = new ArrayList<>();
+        List<FastTokenSlots> others = new ArrayList<>();
         for (Row row : tables.rows(TABLE, jid + "/")) {
-            ClientTokens other = ClientTokens.decode(row);
+            FastTokenSlots other = FastTokenSlots.decode(row);
             if (other.client().equals(except)) {
                 continue;
             }
@@ -167,13 +167,13 @@ public final class FastTokenStore {
             }
         }
         others.stream()
-                .sorted(Comparator.<ClientTokens, Boolean>comparing(other -> other.current() != null)
-                        .thenComparingLong(ClientTokens::version))
+                .sorted(Comparator.<FastTokenSlots, Boolean>comparing(other -> other.current() != null)
+                        .thenComparingLong(FastTokenSlots::version))
                 .limit(Math.max(0, others.size() + 1 - MAX_CLIENTS_PER_ACCOUNT))
                 .forEach(other -> change.delete(TABLE, jid + "/" + other.client()));
     }
 
-    private boolean canLogIn(String jid, ClientTokens client) {
+    private boolean canLogIn(String jid, FastTokenSlots client) {
         return client.tokens().stream().anyMatch(token -> !isExpired(token) && hasCurrentPassword(jid, token));
     }
 }

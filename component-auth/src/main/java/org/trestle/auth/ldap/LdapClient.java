@@ -38,7 +38,7 @@ public final class LdapClient {
     }
 
     private final LdapSettings settings;
-    private final LdapLayout layout;
+    private final LdapSearchSettings layout;
     private final List<LDAPURL> servers = new ArrayList<>();
     private final boolean useTls;
     private final SSLSocketFactory tls;
@@ -52,8 +52,8 @@ public final class LdapClient {
         this.settings = settings;
         this.clock = clock;
         try {
-            this.useTls =
-                    LdapLayout.choice(settings, LdapOption.TLS, "on", "off").equals("on");
+            this.useTls = LdapSearchSettings.choice(settings, LdapOption.TLS, "on", "off")
+                    .equals("on");
             for (String url : settings.get(LdapOption.URL, "").split("[,\\s]+", -1)) {
                 if (!url.isEmpty()) {
                     servers.add(parseUrl(url, useTls));
@@ -63,7 +63,7 @@ public final class LdapClient {
                 throw new IllegalArgumentException("--url must name 1 to " + MAX_SERVERS
                         + " servers, such as ldaps://ldap1.example.com,ldaps://ldap2.example.com");
             }
-            this.layout = LdapLayout.of(settings);
+            this.layout = LdapSearchSettings.of(settings);
             if (settings.get(LdapOption.BIND_DN) != null
                     && settings.get(LdapOption.PASSWORD, "").isEmpty()) {
                 throw new IllegalArgumentException("--bind-dn needs a password (--password-file)");

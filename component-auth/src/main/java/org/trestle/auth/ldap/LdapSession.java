@@ -39,10 +39,10 @@ public final class LdapSession {
     private static final String IN_CHAIN = "1.2.840.113556.1.4.1941";
 
     private final LDAPConnection connection;
-    private final LdapLayout layout;
+    private final LdapSearchSettings layout;
     private final Instant now;
 
-    LdapSession(LDAPConnection connection, LdapLayout layout, Instant now) {
+    LdapSession(LDAPConnection connection, LdapSearchSettings layout, Instant now) {
         this.connection = connection;
         this.layout = layout;
         this.now = now;
@@ -249,7 +249,7 @@ public final class LdapSession {
     }
 
     /** Reads a user's names and photo. Returns null if the entry no longer exists. */
-    public @Nullable LdapProfile profile(LdapUser user) throws LdapFailure {
+    public @Nullable LdapUserProfile profile(LdapUser user) throws LdapFailure {
         SearchResultEntry entry = read(
                 LdapLoginStep.SEARCH, user.dn(), "displayName", "cn", "givenName", "sn", "thumbnailPhoto", "jpegPhoto");
         if (entry == null) {
@@ -257,7 +257,7 @@ public final class LdapSession {
         }
         byte[] photo =
                 entry.getAttributeValueBytes(entry.hasAttribute("thumbnailPhoto") ? "thumbnailPhoto" : "jpegPhoto");
-        return new LdapProfile(
+        return new LdapUserProfile(
                 LdapSchema.text(entry, "displayName", "cn"),
                 LdapSchema.text(entry, "givenName"),
                 LdapSchema.text(entry, "sn"),

@@ -11,8 +11,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.attempts.LoginRefusal;
-import org.trestle.auth.fast.ClientTokens;
 import org.trestle.auth.fast.FastToken;
+import org.trestle.auth.fast.FastTokenSlots;
 import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.auth.fast.HashedTokenMechanism;
 import org.trestle.auth.prep.CredentialNormalizer;
@@ -49,7 +49,7 @@ public final class FastLogin {
      * The client's stored tokens and, in {@code used}, the one with which it authenticated. Both are null if the client
      * did not log in with a FAST token.
      */
-    private @Nullable ClientTokens verified;
+    private @Nullable FastTokenSlots verified;
 
     private @Nullable FastToken used;
 
@@ -104,7 +104,7 @@ public final class FastLogin {
         }
         byte[] proof = Arrays.copyOfRange(message, separator + 1, message.length);
         ChannelBindings bindings = offer.channel().bindings();
-        ClientTokens client = store.read(jid, FastTokenStore.clientName(jid, parameters.userAgentId()));
+        FastTokenSlots client = store.read(jid, FastTokenStore.clientName(jid, parameters.userAgentId()));
         for (FastToken token : client.tokens()) {
             if (token.mechanism() == mechanism
                     && MessageDigest.isEqual(mechanism.proof(token.secret(), "Initiator", bindings), proof)
@@ -133,7 +133,7 @@ public final class FastLogin {
      */
     public CompletionStage<Optional<FastToken>> finish(SaslStep.Success success) {
         String jid = success.username() + "@" + offer.domain();
-        ClientTokens before =
+        FastTokenSlots before =
                 verified != null ? verified : store.read(jid, FastTokenStore.clientName(jid, parameters.userAgentId()));
         boolean invalidate = used != null && parameters.invalidate();
         HashedTokenMechanism mechanism = offered(parameters.requestedMechanism());
@@ -149,7 +149,7 @@ public final class FastLogin {
         // with the new token may never reach it.
         FastToken current = invalidate ? null : firstUse ? used : before.current();
         CompletionStage<Boolean> written =
-                store.write(jid, new ClientTokens(before.client(), description(), current, issued, before.version()));
+                store.write(jid, new FastTokenSlots(before.client(), description(), current, issued, before.version()));
         return (invalidate ? written.thenCompose(FastLogin::requireWritten) : written.exceptionally(failure -> false))
                 .thenApply(stored -> Optional.ofNullable(stored ? issued : null));
     }

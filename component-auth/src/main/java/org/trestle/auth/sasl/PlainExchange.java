@@ -7,20 +7,20 @@ import org.slf4j.LoggerFactory;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.prep.CredentialNormalizer;
-import org.trestle.auth.scram.PasswordCheck;
 import org.trestle.auth.scram.PasswordVerdict;
+import org.trestle.auth.scram.PlaintextPasswordVerifier;
 
 /** PLAIN (RFC 4616). The password goes through the same derivation whether the account exists or not. */
 final class PlainExchange implements SaslExchange {
     private static final Logger LOG = LoggerFactory.getLogger(PlainExchange.class);
 
     private final String domain;
-    private final PasswordCheck check;
+    private final PlaintextPasswordVerifier check;
     private final LoginRateLimiter.Attempt attempt;
     private boolean challengeSent;
     private boolean over;
 
-    PlainExchange(String domain, PasswordCheck check, LoginRateLimiter.Attempt attempt) {
+    PlainExchange(String domain, PlaintextPasswordVerifier check, LoginRateLimiter.Attempt attempt) {
         this.domain = domain;
         this.check = check;
         this.attempt = attempt;

@@ -124,10 +124,10 @@ final class AccountRowsTest {
         LocalTables tables = new LocalTables();
         ScramKeys both = keys().withAlternate(keys());
         tables.commit(
-                AlternatePasswordKeys.write(Change.of(), JID, both, tables).build());
+                AlternateScramKeyStore.write(Change.of(), JID, both, tables).build());
         assertEquals("01" + KEYS, stored(tables, "of-account.other-form"));
         ScramKeys other = Objects.requireNonNull(
-                AlternatePasswordKeys.with(keys(), tables, JID).alternate());
+                AlternateScramKeyStore.with(keys(), tables, JID).alternate());
         assertTrue(other.hasSaltsOf(keys()));
     }
 }

@@ -139,7 +139,7 @@ final class ReplicatedAccountStoreTest {
                 .build());
         assertFalse(fits("old@trestle.test", "5 m2"));
         CompletableFuture<Void> completed = new CompletableFuture<>();
-        tables.watch(AlternatePasswordKeys.TABLE, (before, after) -> completed.complete(null));
+        tables.watch(AlternateScramKeyStore.TABLE, (before, after) -> completed.complete(null));
         accounts.addMissingKeys("old@trestle.test", "5 m\u00b2");
         completed.get(30, TimeUnit.SECONDS);
         assertTrue(fits("old@trestle.test", "5 m2"));
@@ -152,18 +152,18 @@ final class ReplicatedAccountStoreTest {
     void staleAlternateKeysAreIgnored() throws Exception {
         got(accounts.add("alice@trestle.test", "5 m\u00b2", false));
         assertTrue(fits("alice@trestle.test", "5 m2"));
-        Row before = Objects.requireNonNull(tables.get(AlternatePasswordKeys.TABLE, "alice@trestle.test"));
+        Row before = Objects.requireNonNull(tables.get(AlternateScramKeyStore.TABLE, "alice@trestle.test"));
         ScramKeys fresh = got(derivation.keys("another"));
         got(tables.commit(Change.of()
                 .put("users", "alice@trestle.test", new AccountRow(false, fresh).encode())
                 .build()));
-        assertEquals(before, tables.get(AlternatePasswordKeys.TABLE, "alice@trestle.test"));
+        assertEquals(before, tables.get(AlternateScramKeyStore.TABLE, "alice@trestle.test"));
         assertFalse(fits("alice@trestle.test", "5 m2"));
         got(accounts.passwd("alice@trestle.test", "plain"));
-        assertNull(tables.get(AlternatePasswordKeys.TABLE, "alice@trestle.test"));
+        assertNull(tables.get(AlternateScramKeyStore.TABLE, "alice@trestle.test"));
         got(accounts.passwd("alice@trestle.test", "\u00bd"));
         got(accounts.del("alice@trestle.test"));
-        assertNull(tables.get(AlternatePasswordKeys.TABLE, "alice@trestle.test"));
+        assertNull(tables.get(AlternateScramKeyStore.TABLE, "alice@trestle.test"));
     }
 
     @Test

@@ -13,7 +13,8 @@ final class AnonymousLoginLimiterTest {
     private long now = Long.MAX_VALUE - 1_000_000; // the clock overflows during the test
     private final AnonymousLoginLimiter logins = new AnonymousLoginLimiter(
             new AnonymousLoginLimiter.Limits(
-                    new FailureRate(3, Duration.ofSeconds(1)), new FailureRate(5, Duration.ofSeconds(10))),
+                    new LoginFailureRateLimit(3, Duration.ofSeconds(1)),
+                    new LoginFailureRateLimit(5, Duration.ofSeconds(10))),
             () -> now);
 
     private boolean from(String address) throws UnknownHostException {
@@ -60,7 +61,7 @@ final class AnonymousLoginLimiterTest {
 
     @Test
     void anEdgeGetsHalfOfTheNodesAllowance() throws Exception {
-        FailureRate ten = new FailureRate(10, Duration.ofMinutes(1));
+        LoginFailureRateLimit ten = new LoginFailureRateLimit(10, Duration.ofMinutes(1));
         AnonymousLoginLimiter limiter = new AnonymousLoginLimiter(new AnonymousLoginLimiter.Limits(ten, ten), () -> 0);
         for (int i = 0; i < 10; i++) {
             assertEquals(i < 5, limiter.tryAcquire(InetAddress.getByName("10.0.0." + i), "stolen"));

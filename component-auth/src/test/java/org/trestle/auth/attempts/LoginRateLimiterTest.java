@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 
 final class LoginRateLimiterTest {
     private static final AttemptLimits LIMITS = new AttemptLimits(
-            new FailureRate(20, Duration.ofSeconds(10)),
-            new FailureRate(3, Duration.ofMinutes(1)),
-            new FailureRate(9, Duration.ofMinutes(1)),
+            new LoginFailureRateLimit(20, Duration.ofSeconds(10)),
+            new LoginFailureRateLimit(3, Duration.ofMinutes(1)),
+            new LoginFailureRateLimit(9, Duration.ofMinutes(1)),
             1000);
     private static final String ALICE = "alice@trestle.test";
 
@@ -121,8 +121,8 @@ final class LoginRateLimiterTest {
 
     @Test
     void limitsAreChecked() {
-        assertThrows(IllegalArgumentException.class, () -> new FailureRate(0, Duration.ofSeconds(1)));
-        assertThrows(IllegalArgumentException.class, () -> new FailureRate(1, Duration.ZERO));
+        assertThrows(IllegalArgumentException.class, () -> new LoginFailureRateLimit(0, Duration.ofSeconds(1)));
+        assertThrows(IllegalArgumentException.class, () -> new LoginFailureRateLimit(1, Duration.ZERO));
     }
 
     private boolean wrong(String address, String jid) {
@@ -157,8 +157,8 @@ final class LoginRateLimiterTest {
 
     @Test
     void anEdgeThatReportsManyAddressesIsLimitedAndCannotLockOutOtherClients() throws Exception {
-        FailureRate two = new FailureRate(2, Duration.ofMinutes(1));
-        FailureRate many = new FailureRate(1000, Duration.ofMinutes(1));
+        LoginFailureRateLimit two = new LoginFailureRateLimit(2, Duration.ofMinutes(1));
+        LoginFailureRateLimit many = new LoginFailureRateLimit(1000, Duration.ofMinutes(1));
         LoginRateLimiter limiter = new LoginRateLimiter(new AttemptLimits(two, many, many, 1000), () -> 0);
         InetAddress last = InetAddress.getByName("10.0.1.1");
         for (int i = 0; i < 200; i++) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.attempts.AttemptLimits;
-import org.trestle.auth.attempts.FailureRate;
+import org.trestle.auth.attempts.LoginFailureRateLimit;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.fast.FastToken;
@@ -128,7 +128,7 @@ final class FastLoginTest extends MechanismsHarness {
 
     @Test
     void wrongTokensCountAgainstTheLoginRateLimits() throws Exception {
-        withTokens = mechanisms(new FailureRate(2, Duration.ofHours(1)));
+        withTokens = mechanisms(new LoginFailureRateLimit(2, Duration.ofHours(1)));
         String token = issue("phone");
         assertEquals("not-authorized", refusal("phone", "guess 1"));
         assertEquals("not-authorized", refusal("phone", "guess 2"));
@@ -151,9 +151,9 @@ final class FastLoginTest extends MechanismsHarness {
         }
     }
 
-    private SaslMechanisms mechanisms(FailureRate limit) {
-        return new AccountMechanisms(
-                new AccountMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random), store),
+    private SaslMechanisms mechanisms(LoginFailureRateLimit limit) {
+        return new AccountSaslMechanisms(
+                new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random), store),
                 ClientCertificates.NONE,
                 new LoginRateLimiter(new AttemptLimits(limit, limit, limit, 1000), System::nanoTime),
                 random);

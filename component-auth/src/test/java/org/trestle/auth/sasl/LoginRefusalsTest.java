@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.attempts.AttemptLimits;
-import org.trestle.auth.attempts.FailureRate;
+import org.trestle.auth.attempts.LoginFailureRateLimit;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.cert.ClientCertificates;
@@ -58,8 +58,8 @@ final class LoginRefusalsTest extends MechanismsHarness {
     void aFullQueueIsATemporaryFailure() throws Exception {
         try (KeyDerivation busy = new KeyDerivation(random, 1, 1)) {
             AttemptLimits many = new AttemptLimits(MANY, MANY, MANY, 1000);
-            SaslMechanisms crowded = new AccountMechanisms(
-                    new AccountMechanisms.Keys(accounts, busy, new ClusterKey(tables, random)),
+            SaslMechanisms crowded = new AccountSaslMechanisms(
+                    new AccountSaslMechanisms.Keys(accounts, busy, new ClusterKey(tables, random)),
                     ClientCertificates.NONE,
                     new LoginRateLimiter(many, System::nanoTime),
                     random);
@@ -92,8 +92,8 @@ final class LoginRefusalsTest extends MechanismsHarness {
                 return new BlockedAccount(keys, BlockReason.EXPIRED);
             }
         };
-        SaslMechanisms late = new AccountMechanisms(
-                new AccountMechanisms.Keys(ended, derivation, new ClusterKey(tables, random)),
+        SaslMechanisms late = new AccountSaslMechanisms(
+                new AccountSaslMechanisms.Keys(ended, derivation, new ClusterKey(tables, random)),
                 ClientCertificates.NONE,
                 LoginRateLimiter.standard(),
                 random);
@@ -104,9 +104,9 @@ final class LoginRefusalsTest extends MechanismsHarness {
     @ParameterizedTest
     @ValueSource(strings = {"PLAIN", "SCRAM-SHA-256"})
     void theRateLimitAffectsOnlyTheGuessingAddress(String name) throws Exception {
-        AttemptLimits few = new AttemptLimits(MANY, new FailureRate(2, Duration.ofDays(1)), MANY, 1000);
-        SaslMechanisms limited = new AccountMechanisms(
-                new AccountMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),
+        AttemptLimits few = new AttemptLimits(MANY, new LoginFailureRateLimit(2, Duration.ofDays(1)), MANY, 1000);
+        SaslMechanisms limited = new AccountSaslMechanisms(
+                new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),
                 ClientCertificates.NONE,
                 new LoginRateLimiter(few, System::nanoTime),
                 random);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.attempts.AttemptLimits;
-import org.trestle.auth.attempts.FailureRate;
+import org.trestle.auth.attempts.LoginFailureRateLimit;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
@@ -39,7 +39,7 @@ import org.trestle.cluster.sim.LocalTables;
 /** Provides accounts to log in to. The client side is a third-party implementation of SCRAM. */
 abstract class MechanismsHarness {
     static final byte[] END_POINT = {9, 8, 7, 6, 5, 4, 3, 2, 1};
-    static final FailureRate MANY = new FailureRate(1_000_000, Duration.ofSeconds(1));
+    static final LoginFailureRateLimit MANY = new LoginFailureRateLimit(1_000_000, Duration.ofSeconds(1));
     static final byte[] EXPORTED = {1, 3, 5};
     static final SaslConnectionProperties TLS = channel(true, false, Map.of("tls-server-end-point", END_POINT));
     static final SaslConnectionProperties TLS_WITH_EXPORTER =
@@ -52,8 +52,8 @@ abstract class MechanismsHarness {
     final SecureRandom random = new SecureRandom();
     final KeyDerivation derivation = new KeyDerivation(random, 1, 100);
     final ReplicatedAccountStore accounts = new ReplicatedAccountStore(tables, derivation);
-    final SaslMechanisms mechanisms = new AccountMechanisms(
-            new AccountMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),
+    final SaslMechanisms mechanisms = new AccountSaslMechanisms(
+            new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),
             ClientCertificates.NONE,
             new LoginRateLimiter(new AttemptLimits(MANY, MANY, MANY, 1000), System::nanoTime),
             random);

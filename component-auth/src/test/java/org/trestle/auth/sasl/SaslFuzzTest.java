@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.trestle.auth.attempts.AttemptLimits;
-import org.trestle.auth.attempts.FailureRate;
+import org.trestle.auth.attempts.LoginFailureRateLimit;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.cert.ClientCertificates;
@@ -24,12 +24,12 @@ import org.trestle.cluster.sim.LocalTables;
  * The first byte selects the mechanism, and a line break separates messages.
  */
 final class SaslFuzzTest {
-    private static final FailureRate MANY = new FailureRate(1_000_000_000, Duration.ofSeconds(1));
+    private static final LoginFailureRateLimit MANY = new LoginFailureRateLimit(1_000_000_000, Duration.ofSeconds(1));
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final KeyDerivation DERIVATION = new KeyDerivation(RANDOM, 1, 100);
     private static final Credentials NOBODY = jid -> null;
-    private static final SaslMechanisms MECHANISMS = new AccountMechanisms(
-            new AccountMechanisms.Keys(NOBODY, DERIVATION, new ClusterKey(new LocalTables(), RANDOM)),
+    private static final SaslMechanisms MECHANISMS = new AccountSaslMechanisms(
+            new AccountSaslMechanisms.Keys(NOBODY, DERIVATION, new ClusterKey(new LocalTables(), RANDOM)),
             ClientCertificates.NONE,
             new LoginRateLimiter(new AttemptLimits(MANY, MANY, MANY, 1000), System::nanoTime),
             RANDOM);

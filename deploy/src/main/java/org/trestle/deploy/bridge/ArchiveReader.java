@@ -51,7 +51,7 @@ public final class ArchiveReader implements SimulatedXmppClient.Listener, AutoCl
                 password,
                 null,
                 List.of(address),
-                UserTraffic.trustAllFactory(),
+                UserTrafficGenerator.trustAllFactory(),
                 timer,
                 this);
         client.start();

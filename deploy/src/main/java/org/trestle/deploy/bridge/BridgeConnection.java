@@ -19,13 +19,13 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 import org.jspecify.annotations.Nullable;
 
-/** One connection of a {@link Bridge}. It reconnects to the next node when it loses its current one. */
+/** One connection of a {@link SimulatedCallBridge}. It reconnects to the next node when it loses its current one. */
 final class BridgeConnection {
     private static final int CONNECT_TIMEOUT_MILLIS = 1000;
     private static final int HANDSHAKE_TIMEOUT_MILLIS = 5000;
     private static final long RETRY_DELAY_MILLIS = 100;
 
-    private final Bridge bridge;
+    private final SimulatedCallBridge bridge;
     private final String secret;
     private final ScheduledExecutorService timer;
     private final ReentrantLock writing = new ReentrantLock();
@@ -38,7 +38,7 @@ final class BridgeConnection {
     private volatile long connectedNanos;
     private int refused;
 
-    BridgeConnection(Bridge bridge, String secret, ScheduledExecutorService timer) {
+    BridgeConnection(SimulatedCallBridge bridge, String secret, ScheduledExecutorService timer) {
         this.bridge = bridge;
         this.secret = secret;
         this.timer = timer;

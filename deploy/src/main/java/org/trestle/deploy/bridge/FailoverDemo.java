@@ -39,9 +39,9 @@ final class FailoverDemo {
 
     /** Returns true if all bridges resumed their exchange and nothing was lost. */
     boolean run() throws IOException, InterruptedException {
-        try (BridgeTraffic traffic =
-                        new BridgeTraffic(arguments.secrets(), arguments.nodes(), CONNECTIONS, this::event);
-                UserTraffic users = new UserTraffic(
+        try (BridgeTrafficGenerator traffic =
+                        new BridgeTrafficGenerator(arguments.secrets(), arguments.nodes(), CONNECTIONS, this::event);
+                UserTrafficGenerator users = new UserTrafficGenerator(
                         arguments.secrets("people"),
                         arguments.required("room"),
                         arguments.addresses("clients"),
@@ -65,7 +65,7 @@ final class FailoverDemo {
             }
             writes.start();
             pause(2000);
-            ReportedLeader before = leader(null);
+            SelfReportedRaftLeader before = leader(null);
             if (before == null) {
                 System.out.println("FAILURE: the cluster has no leader");
                 return false;
@@ -74,7 +74,7 @@ final class FailoverDemo {
         }
     }
 
-    private boolean kill(BridgeTraffic traffic, UserTraffic users, ReportedLeader before)
+    private boolean kill(BridgeTrafficGenerator traffic, UserTrafficGenerator users, SelfReportedRaftLeader before)
             throws IOException, InterruptedException {
         boolean isLeader = !arguments.values().getOrDefault("victim", "leader").equals("other");
         Path victim = isLeader
@@ -87,7 +87,7 @@ final class FailoverDemo {
         killed = System.nanoTime();
         process.destroyForcibly();
         traffic.exchanges().forEach(exchange -> exchange.mark(killed));
-        ReportedLeader[] after = new ReportedLeader[1];
+        SelfReportedRaftLeader[] after = new SelfReportedRaftLeader[1];
         long[] elected = new long[1];
         boolean found = await(() -> {
             after[0] = leader(isLeader ? before : null);
@@ -115,7 +115,7 @@ final class FailoverDemo {
                     Path.of(picture), timeline.draw(traffic.exchanges()).svg());
         }
         boolean exactlyOnce = Stream.of(traffic.exchanges(), users.direct(), users.inRoom())
-                .allMatch(kind -> MessageFlow.sum(kind).isExactlyOnce());
+                .allMatch(kind -> NumberedStanzaFlow.sum(kind).isExactlyOnce());
         if (!exactlyOnce) {
             System.out.println("FAILURE: not every stanza was delivered exactly once and in order");
         }
@@ -128,13 +128,17 @@ final class FailoverDemo {
 
     /** Prints the report. Returns whether every acknowledged command survived and all nodes have the same state. */
     private boolean print(
-            BridgeTraffic traffic, UserTraffic users, @Nullable ReportedLeader after, long elected, boolean recovered) {
+            BridgeTrafficGenerator traffic,
+            UserTrafficGenerator users,
+            @Nullable SelfReportedRaftLeader after,
+            long elected,
+            boolean recovered) {
 
         if (after != null) {
             events.add(new Event(millis(elected), after.node() + " is the leader of term " + after.term()));
         }
         long last = 0;
-        for (MessageFlow exchange : traffic.exchanges()) {
+        for (NumberedStanzaFlow exchange : traffic.exchanges()) {
             last = Math.max(last, exchange.firstAfterMark());
         }
         if (recovered) {
@@ -146,19 +150,21 @@ final class FailoverDemo {
         if (!recovered) {
             System.out.println("traffic between the call bridges did not fully resume within 30 s");
         }
-        MessageFlow.Totals bridges = MessageFlow.sum(traffic.exchanges());
-        MessageFlow.Totals userTotals = MessageFlow.sum(users.exchanges());
+        NumberedStanzaFlow.Totals bridges = NumberedStanzaFlow.sum(traffic.exchanges());
+        NumberedStanzaFlow.Totals userTotals = NumberedStanzaFlow.sum(users.exchanges());
         long resent = traffic.bridges().values().stream()
-                .mapToLong(Bridge::resentCount)
+                .mapToLong(SimulatedCallBridge::resentCount)
                 .sum();
         long duplicates = traffic.bridges().values().stream()
-                .mapToLong(Bridge::duplicateCount)
+                .mapToLong(SimulatedCallBridge::duplicateCount)
                 .sum();
         System.out.println("between call bridges: " + bridges.describe());
         System.out.println("  unacknowledged stanzas resent on the other connection: " + resent
                 + "; duplicates detected by ID: " + duplicates);
-        System.out.println("direct messages: " + MessageFlow.sum(users.direct()).describe());
-        System.out.println("room messages: " + MessageFlow.sum(users.inRoom()).describe());
+        System.out.println(
+                "direct messages: " + NumberedStanzaFlow.sum(users.direct()).describe());
+        System.out.println(
+                "room messages: " + NumberedStanzaFlow.sum(users.inRoom()).describe());
         all(traffic, users)
                 .filter(exchange -> exchange.lost() > 0)
                 .forEach(exchange -> System.out.println("  lost from " + exchange.lostNumbers()));
@@ -198,7 +204,7 @@ final class FailoverDemo {
         return lostWrites == 0 && differences[0] == 0;
     }
 
-    private static Stream<MessageFlow> all(BridgeTraffic traffic, UserTraffic users) {
+    private static Stream<NumberedStanzaFlow> all(BridgeTrafficGenerator traffic, UserTrafficGenerator users) {
         return Stream.concat(traffic.exchanges().stream(), users.exchanges().stream());
     }
 
@@ -213,14 +219,14 @@ final class FailoverDemo {
         return Math.round((nanos - killed) / 1e6);
     }
 
-    private static boolean exchanging(BridgeTraffic traffic) {
+    private static boolean exchanging(BridgeTrafficGenerator traffic) {
         return traffic.exchanges().stream().allMatch(exchange -> exchange.firstAfterMark() != 0);
     }
 
-    private @Nullable ReportedLeader leader(@Nullable ReportedLeader except) {
+    private @Nullable SelfReportedRaftLeader leader(@Nullable SelfReportedRaftLeader except) {
         for (Path directory : directories) {
             if (except == null || !directory.equals(except.directory())) {
-                ReportedLeader leader = ReportedLeader.query(directory);
+                SelfReportedRaftLeader leader = SelfReportedRaftLeader.query(directory);
                 if (leader != null) {
                     return leader;
                 }

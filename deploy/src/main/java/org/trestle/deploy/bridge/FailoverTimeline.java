@@ -23,10 +23,10 @@ record FailoverTimeline(long killed, String lost, long elected, String leader) {
     private static final int MARK = 16;
     private static final int SIZE = 11;
 
-    SvgImage draw(List<MessageFlow> exchanges) {
+    SvgImage draw(List<NumberedStanzaFlow> exchanges) {
         List<SvgImage.Shape> shapes = new ArrayList<>();
         List<String> bridges =
-                exchanges.stream().map(MessageFlow::to).distinct().toList();
+                exchanges.stream().map(NumberedStanzaFlow::to).distinct().toList();
         int bottom = TOP + bridges.size() * LANE;
         for (int lane = 0; lane < bridges.size(); lane++) {
             String bridge = bridges.get(lane);
@@ -35,7 +35,7 @@ record FailoverTimeline(long killed, String lost, long elected, String leader) {
             int color = lane;
             exchanges.stream()
                     .filter(exchange -> exchange.to().equals(bridge))
-                    .flatMapToLong(MessageFlow::arrivals)
+                    .flatMapToLong(NumberedStanzaFlow::arrivals)
                     .map(this::millis)
                     .filter(at -> at >= -BEFORE_MILLIS && at <= AFTER_MILLIS)
                     .forEach(at -> shapes.add(new SvgImage.Bar(x(at), y, 2, MARK, color)));

@@ -58,7 +58,7 @@ public final class JidConflictSimulator implements AutoCloseable {
                     password,
                     null,
                     order,
-                    UserTraffic.trustAllFactory(),
+                    UserTrafficGenerator.trustAllFactory(),
                     timer,
                     new HistoryRecorder(history, nodes, "." + moves, new IgnoringListener()));
             clients.add(client);

@@ -35,7 +35,7 @@ public final class JoinLeaveRoomClient implements SimulatedXmppClient.Listener, 
                 password,
                 null,
                 nodes,
-                UserTraffic.trustAllFactory(),
+                UserTrafficGenerator.trustAllFactory(),
                 timer,
                 new HistoryRecorder(history, nodes, "", this));
     }

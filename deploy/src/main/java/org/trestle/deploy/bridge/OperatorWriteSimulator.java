@@ -68,7 +68,8 @@ public final class OperatorWriteSimulator {
             Path directory = directories.get(number % directories.size());
             note(directory, EventType.WRITES, Integer.toString(number));
             try {
-                if (NodeConsole.execute(directory, "callbridge", "add", name).success()) {
+                if (NodeConsoleSocketClient.execute(directory, "callbridge", "add", name)
+                        .success()) {
                     acknowledged.add(name);
                     note(directory, EventType.WROTE, Integer.toString(number));
                 }
@@ -94,7 +95,7 @@ public final class OperatorWriteSimulator {
      */
     private void read(Path directory) {
         try {
-            NodeConsole.Answer list = NodeConsole.execute(directory, "callbridge", "list");
+            NodeConsoleSocketClient.Answer list = NodeConsoleSocketClient.execute(directory, "callbridge", "list");
             // Record the list only if the output has no warning that the node's state may be stale. Older releases word
             // that warning differently, so both texts are checked.
             if (list.success()
@@ -126,7 +127,7 @@ public final class OperatorWriteSimulator {
         int lost = 0;
         for (Path directory : directories) {
             try {
-                Set<String> known = NodeConsole.execute(directory, "callbridge", "list")
+                Set<String> known = NodeConsoleSocketClient.execute(directory, "callbridge", "list")
                         .text()
                         .lines()
                         .map(line -> line.substring(line.indexOf(':') + 1).strip())
@@ -150,8 +151,8 @@ public final class OperatorWriteSimulator {
         List<String> fingerprints = new ArrayList<>();
         for (Path directory : directories) {
             try {
-                fingerprints.add(
-                        NodeConsole.execute(directory, "cluster", "fingerprint").text());
+                fingerprints.add(NodeConsoleSocketClient.execute(directory, "cluster", "fingerprint")
+                        .text());
             } catch (IOException dead) {
                 // Skip a node that is down. It is checked once it has restarted.
             }
@@ -169,7 +170,7 @@ public final class OperatorWriteSimulator {
         for (String name : attempted) {
             for (Path directory : directories) {
                 try {
-                    NodeConsole.execute(directory, "callbridge", "del", name);
+                    NodeConsoleSocketClient.execute(directory, "callbridge", "del", name);
                     break;
                 } catch (IOException dead) {
                     // Try the next node.

@@ -17,7 +17,7 @@ final class FencingRule extends HistoryRule {
     private final Map<String, HistoryEvent> isolated = new HashMap<>();
     private final Map<MessageKey, Long> sent = new HashMap<>();
     private final List<Late> late = new ArrayList<>();
-    private final RecorderPauses stalls = new RecorderPauses();
+    private final HistoryRecorderPauseTracker stalls = new HistoryRecorderPauseTracker();
 
     FencingRule() {
         super("a node without a quorum serves no client after its lease");

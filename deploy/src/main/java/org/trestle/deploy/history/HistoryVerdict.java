@@ -13,7 +13,7 @@ public final class HistoryVerdict {
     private final NoLossRule lost = new NoLossRule(failures);
     private final SessionSurvivalRule sessions = new SessionSurvivalRule(failures);
     private final NoDuplicatesRule duplicates = new NoDuplicatesRule();
-    private final ArchiveRule archives = new ArchiveRule();
+    private final ArchiveExactlyOnceRule archives = new ArchiveExactlyOnceRule();
     private final List<HistoryRule> rules = List.of(
             lost,
             duplicates,

@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  * @param timeLimited whether time-limited credentials are issued and accepted; disabling them leaves the keys unchanged
  */
 public record CredentialSnapshot(
-        Map<String, StaticUser> users, List<SharedKey> keys, Map<String, Revocation> revoked, boolean timeLimited) {
+        Map<String, StaticUser> users,
+        List<TurnRestSharedSecret> keys,
+        Map<String, Revocation> revoked,
+        boolean timeLimited) {
 
     /**
      * The largest clock difference that is considered plausible. If credentials expired less than this long ago, the
@@ -42,13 +45,14 @@ public record CredentialSnapshot(
     public CredentialSnapshot {
         users = Map.copyOf(users);
         keys = keys.stream()
-                .sorted(Comparator.comparingInt(SharedKey::epoch).reversed())
+                .sorted(Comparator.comparingInt(TurnRestSharedSecret::epoch).reversed())
                 .toList();
         revoked = Map.copyOf(revoked);
     }
 
     /** Creates a snapshot with time-limited credentials enabled. */
-    public CredentialSnapshot(Map<String, StaticUser> users, List<SharedKey> keys, Map<String, Revocation> revoked) {
+    public CredentialSnapshot(
+            Map<String, StaticUser> users, List<TurnRestSharedSecret> keys, Map<String, Revocation> revoked) {
         this(users, keys, revoked, true);
     }
 
@@ -73,7 +77,7 @@ public record CredentialSnapshot(
             return List.of();
         }
         List<PasswordCandidate> candidates = new ArrayList<>(keys.size());
-        for (SharedKey key : keys) {
+        for (TurnRestSharedSecret key : keys) {
             CredentialRefusal refusal = refusal(name, key, now);
             candidates.add(
                     new PasswordCandidate(TimeLimitedUsername.password(key.secret(), username), refusal, key.epoch()));
@@ -113,7 +117,7 @@ public record CredentialSnapshot(
      * time-limited credentials are disabled.
      */
     public @Nullable IssuedCredentials issue(String name, Duration lifetime, Instant now) {
-        SharedKey newest = newest();
+        TurnRestSharedSecret newest = newest();
         if (newest == null || !timeLimited) {
             return null;
         }
@@ -125,15 +129,15 @@ public record CredentialSnapshot(
     }
 
     /** Returns the key used to issue credentials, or null if there is none. */
-    public @Nullable SharedKey newest() {
-        return keys.stream().filter(SharedKey::valid).findFirst().orElse(null);
+    public @Nullable TurnRestSharedSecret newest() {
+        return keys.stream().filter(TurnRestSharedSecret::valid).findFirst().orElse(null);
     }
 
     /**
      * Checks a time-limited username whose password matches {@code key}. Returns the reason to refuse it anyway, such
      * as expiry, revocation or a retired key, or null if it is valid.
      */
-    private @Nullable CredentialRefusal refusal(TimeLimitedUsername name, SharedKey key, Instant now) {
+    private @Nullable CredentialRefusal refusal(TimeLimitedUsername name, TurnRestSharedSecret key, Instant now) {
         if (!key.valid()) {
             return retiredKeyRefusal(key);
         }
@@ -171,7 +175,7 @@ public record CredentialSnapshot(
                 "expired " + ago(name.expiry(), now) + ": its user needs new credentials");
     }
 
-    private CredentialRefusal retiredKeyRefusal(SharedKey key) {
+    private CredentialRefusal retiredKeyRefusal(TurnRestSharedSecret key) {
         int newest = keys.get(0).epoch();
         return new CredentialRefusal(
                 CredentialRefusalCause.OLD_KEY,

@@ -16,7 +16,7 @@ import org.trestle.turn.relay.RelayEventListener;
 import org.trestle.turn.relay.RelayRefusal;
 
 /**
- * Logs refusals at the rate that {@link RefusalTracker} allows. Refusals that are part of a normal exchange (the initial
+ * Logs refusals at the rate that {@link RejectedRequestTracker} allows. Refusals that are part of a normal exchange (the initial
  * 401, a stale nonce) are only counted. Thread-safe.
  */
 public final class RelayEventLogger implements RelayEventListener {
@@ -25,7 +25,7 @@ public final class RelayEventLogger implements RelayEventListener {
     private final LongSupplier clock;
     private final Object lock = new Object();
     private final Map<String, KeyUse> keys = new HashMap<>();
-    private final RefusalTracker<RelayRefusal> refusals;
+    private final RejectedRequestTracker<RelayRefusal> refusals;
     private volatile RelayEventListener observer = RelayEventListener.NONE;
 
     /**
@@ -39,7 +39,7 @@ public final class RelayEventLogger implements RelayEventListener {
     /** @param clock the wall clock in milliseconds since 1970 */
     public RelayEventLogger(LongSupplier clock) {
         this.clock = clock;
-        this.refusals = new RefusalTracker<>(
+        this.refusals = new RejectedRequestTracker<>(
                 clock, refusal -> label(refusal) + " code=" + refusal.code().number(), "turn refusals");
     }
 
@@ -62,7 +62,7 @@ public final class RelayEventLogger implements RelayEventListener {
         Instant now = Instant.ofEpochMilli(clock.getAsLong());
         synchronized (lock) {
             KeyUse before = keys.get(allocation.keyLabel());
-            if (before != null || keys.size() < RefusalTracker.MAX_ENTRIES) {
+            if (before != null || keys.size() < RejectedRequestTracker.MAX_ENTRIES) {
                 keys.put(allocation.keyLabel(), new KeyUse(before == null ? 1 : before.allocations() + 1, now));
             }
         }
@@ -73,7 +73,7 @@ public final class RelayEventLogger implements RelayEventListener {
         if (log.isDebugEnabled()) {
             log.debug(
                     "user={} client={} allocation ended: {}",
-                    TerminalEscaper.quoted(allocation.username(), RefusalTracker.MAX_NAME_LENGTH),
+                    TerminalEscaper.quoted(allocation.username(), RejectedRequestTracker.MAX_NAME_LENGTH),
                     allocation.client(),
                     description);
         }
@@ -98,7 +98,7 @@ public final class RelayEventLogger implements RelayEventListener {
     }
 
     /** Returns the recorded refusals, most recent first. */
-    public List<RefusalSummary<RelayRefusal>> refusals() {
+    public List<RejectedRequestSummary<RelayRefusal>> refusals() {
         return refusals.refusals();
     }
 

@@ -8,9 +8,9 @@ import io.netty.channel.epoll.EpollSocketChannel;
 
 /** Accepts the connections of a listening channel and registers them on the same event loop. */
 final class ClientAcceptor extends ChannelInboundHandlerAdapter {
-    private final RelayLoop loop;
+    private final RelayEventLoop loop;
 
-    ClientAcceptor(RelayLoop loop) {
+    ClientAcceptor(RelayEventLoop loop) {
         this.loop = loop;
     }
 

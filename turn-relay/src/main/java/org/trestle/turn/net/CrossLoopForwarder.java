@@ -26,21 +26,21 @@ final class CrossLoopForwarder implements CrossLoopRequestForwarder {
      */
     private final Map<FiveTuple, ProxyLeg> retainedProxies = new ConcurrentHashMap<>();
 
-    private volatile List<RelayLoop> loops = List.of();
+    private volatile List<RelayEventLoop> loops = List.of();
 
-    void setLoops(List<RelayLoop> all) {
+    void setLoops(List<RelayEventLoop> all) {
         loops = all;
     }
 
     @Override
     public boolean forward(int index, TurnClientTransport leg, ByteBuf message) {
-        List<RelayLoop> all = loops;
+        List<RelayEventLoop> all = loops;
         if (index >= all.size() || !(leg instanceof ForwardableLeg from)) {
             return false;
         }
-        RelayLoop targetLoop = all.get(index);
+        RelayEventLoop targetLoop = all.get(index);
         ProxyLeg passed = new ProxyLeg(leg, from, targetLoop, retainedProxies);
-        passed.forward(RelayLoop.copy(message));
+        passed.forward(RelayEventLoop.copy(message));
         return true;
     }
 
@@ -61,10 +61,14 @@ final class CrossLoopForwarder implements CrossLoopRequestForwarder {
     static final class ProxyLeg extends TurnClientTransport {
         private final TurnClientTransport leg;
         private final ForwardableLeg from;
-        private final RelayLoop targetLoop;
+        private final RelayEventLoop targetLoop;
         private final Map<FiveTuple, ProxyLeg> legs;
 
-        ProxyLeg(TurnClientTransport leg, ForwardableLeg from, RelayLoop targetLoop, Map<FiveTuple, ProxyLeg> legs) {
+        ProxyLeg(
+                TurnClientTransport leg,
+                ForwardableLeg from,
+                RelayEventLoop targetLoop,
+                Map<FiveTuple, ProxyLeg> legs) {
             super(leg.fiveTuple());
             this.leg = leg;
             this.from = from;
@@ -108,7 +112,7 @@ final class CrossLoopForwarder implements CrossLoopRequestForwarder {
 
         @Override
         public void send(ByteBuf message) {
-            ByteBuf copy = RelayLoop.copy(message);
+            ByteBuf copy = RelayEventLoop.copy(message);
             message.release();
             from.eventLoop().execute(() -> leg.send(copy));
         }

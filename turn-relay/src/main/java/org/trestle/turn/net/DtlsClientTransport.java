@@ -70,7 +70,7 @@ final class DtlsClientTransport extends TurnClientTransport implements CrossLoop
 
     private void deliver(ByteBuffer plain) {
         plain.flip();
-        ByteBuf message = RelayLoop.buffer(plain.remaining()).writeBytes(plain);
+        ByteBuf message = RelayEventLoop.buffer(plain.remaining()).writeBytes(plain);
         if (forwardTo != null) {
             forwardTo.forward(message);
         } else {

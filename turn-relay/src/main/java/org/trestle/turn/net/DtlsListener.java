@@ -18,14 +18,14 @@ import org.trestle.turn.stun.TransportAddress;
  */
 final class DtlsListener implements UdpSocket.Receiver {
 
-    private final RelayLoop loop;
+    private final RelayEventLoop loop;
     private final UdpClientListener port;
     private final ClientTransportMap<DtlsClientTransport> legs;
     private final DtlsHelloRateLimiter limit;
     private final DtlsEngine.ScratchBuffer room = new DtlsEngine.ScratchBuffer();
     private int handshakes;
 
-    DtlsListener(RelayLoop loop, UdpClientListener port, long secret) {
+    DtlsListener(RelayEventLoop loop, UdpClientListener port, long secret) {
         this.loop = loop;
         this.port = port;
         this.legs = new ClientTransportMap<>(secret);
@@ -110,7 +110,7 @@ final class DtlsListener implements UdpSocket.Receiver {
         }
     }
 
-    RelayLoop loop() {
+    RelayEventLoop loop() {
         return loop;
     }
 

@@ -151,7 +151,7 @@ final class EpollRelaySockets implements RelaySockets {
         @Override
         @SuppressWarnings("deprecation") // Netty still reports inbound errors through this deprecated method.
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-            RelayLoop.failed(ctx.channel(), cause);
+            RelayEventLoop.failed(ctx.channel(), cause);
         }
     }
 

@@ -54,11 +54,11 @@ public final class RelayServer {
     }
 
     private final EventLoopGroup group;
-    private final List<RelayLoop> loops;
+    private final List<RelayEventLoop> loops;
     private final RelayConnectionLimiter connections;
     private final List<NetSettings.Listener> listeners = new CopyOnWriteArrayList<>();
 
-    private RelayServer(EventLoopGroup group, List<RelayLoop> loops, RelayConnectionLimiter connections) {
+    private RelayServer(EventLoopGroup group, List<RelayEventLoop> loops, RelayConnectionLimiter connections) {
         this.group = group;
         this.loops = loops;
         this.connections = connections;
@@ -80,14 +80,15 @@ public final class RelayServer {
                 settings.loops(), new DefaultThreadFactory("turn", true), EpollIoHandler.newFactory());
         RelayConnectionLimiter connections = new RelayConnectionLimiter(settings.limits(), System::nanoTime);
         CrossLoopForwarder passing = new CrossLoopForwarder();
-        RelayLoop.Shared shared = new RelayLoop.Shared(connections, dependencyFactory, passing, new SecureRandom());
-        List<CompletableFuture<RelayLoop>> createdLoops = new ArrayList<>();
+        RelayEventLoop.Shared shared =
+                new RelayEventLoop.Shared(connections, dependencyFactory, passing, new SecureRandom());
+        List<CompletableFuture<RelayEventLoop>> createdLoops = new ArrayList<>();
         for (int i = 0; i < settings.loops(); i++) {
             int index = i;
             IoEventLoop executor = (IoEventLoop) group.next();
             createdLoops.add(CompletableFuture.supplyAsync(
                     () -> {
-                        RelayLoop loop = new RelayLoop(index, executor, settings, shared);
+                        RelayEventLoop loop = new RelayEventLoop(index, executor, settings, shared);
                         loop.tls(tls);
                         return loop;
                     },
@@ -95,7 +96,7 @@ public final class RelayServer {
         }
         return CompletableFuture.allOf(createdLoops.toArray(CompletableFuture[]::new))
                 .thenCompose(all -> {
-                    List<RelayLoop> loops = new ArrayList<>();
+                    List<RelayEventLoop> loops = new ArrayList<>();
                     createdLoops.forEach(loop -> loop.thenAccept(loops::add));
                     passing.setLoops(loops);
                     return new RelayServer(group, List.copyOf(loops), connections).listen(settings.listeners());
@@ -162,14 +163,14 @@ public final class RelayServer {
         return open(loops.get(0), wanted).thenCompose(first -> {
             listeners.add(first);
             CompletionStage<?> others = CompletableFuture.completedFuture(null);
-            for (RelayLoop loop : loops.subList(1, loops.size())) {
+            for (RelayEventLoop loop : loops.subList(1, loops.size())) {
                 others = others.thenCompose(before -> open(loop, first));
             }
             return others.thenAccept(all -> {});
         });
     }
 
-    private static CompletionStage<NetSettings.Listener> open(RelayLoop loop, NetSettings.Listener listener) {
+    private static CompletionStage<NetSettings.Listener> open(RelayEventLoop loop, NetSettings.Listener listener) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
@@ -204,7 +205,7 @@ public final class RelayServer {
 
     /** Returns the bytes that all connections currently buffer, which {@link NetLimits#bufferBytes} limits. */
     public long bufferedBytes() {
-        return loops.stream().mapToLong(RelayLoop::bufferedBytes).sum();
+        return loops.stream().mapToLong(RelayEventLoop::bufferedBytes).sum();
     }
 
     /** Returns the relay counters of each event loop. */
@@ -214,7 +215,7 @@ public final class RelayServer {
 
     /** Returns the socket counters of each event loop. */
     public List<NetCounters> netCounters() {
-        return loops.stream().map(RelayLoop::counters).toList();
+        return loops.stream().map(RelayEventLoop::counters).toList();
     }
 
     /** Calls {@code action} with each relay, on its loop; completes when all have been called. */
@@ -222,7 +223,7 @@ public final class RelayServer {
         return onEach(loop -> action.accept(loop.relay()));
     }
 
-    private CompletableFuture<Void> onEach(Consumer<RelayLoop> action) {
+    private CompletableFuture<Void> onEach(Consumer<RelayEventLoop> action) {
         return CompletableFuture.allOf(loops.stream()
                 .map(loop -> CompletableFuture.runAsync(() -> action.accept(loop), loop.executor()))
                 .toArray(CompletableFuture[]::new));
@@ -261,7 +262,7 @@ public final class RelayServer {
      */
     public CompletionStage<Void> adopt(Channel channel, AdoptedConnection info) {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        for (RelayLoop loop : loops) {
+        for (RelayEventLoop loop : loops) {
             if (loop.executor() == channel.eventLoop()) {
                 loop.executor().execute(() -> {
                     loop.adopted(channel, info);
@@ -270,7 +271,7 @@ public final class RelayServer {
                 return done;
             }
         }
-        RelayLoop loop = loops.get(Math.floorMod(channel.id().hashCode(), loops.size()));
+        RelayEventLoop loop = loops.get(Math.floorMod(channel.id().hashCode(), loops.size()));
         channel.deregister()
                 .addListener(left -> ((EventLoop) loop.executor())
                         .register(channel)

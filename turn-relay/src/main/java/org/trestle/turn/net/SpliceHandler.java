@@ -72,6 +72,6 @@ final class SpliceHandler extends ChannelInboundHandlerAdapter {
     @Override
     @SuppressWarnings("deprecation") // Netty still reports inbound errors through this deprecated method.
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        RelayLoop.failed(ctx.channel(), cause);
+        RelayEventLoop.failed(ctx.channel(), cause);
     }
 }

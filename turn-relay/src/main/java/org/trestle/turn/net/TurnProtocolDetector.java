@@ -21,7 +21,7 @@ final class TurnProtocolDetector extends ByteToMessageDecoder {
     /** The first byte of a TLS record that carries a handshake. */
     private static final int TLS_HANDSHAKE = 0x16;
 
-    private final RelayLoop loop;
+    private final RelayEventLoop loop;
     private boolean proxied;
     private boolean encrypted;
     private TransportAddress client;
@@ -35,7 +35,7 @@ final class TurnProtocolDetector extends ByteToMessageDecoder {
      *     bytes
      */
     TurnProtocolDetector(
-            RelayLoop loop, TransportAddress client, TransportAddress server, boolean proxied, boolean encrypted) {
+            RelayEventLoop loop, TransportAddress client, TransportAddress server, boolean proxied, boolean encrypted) {
         this.loop = loop;
         this.client = client;
         this.server = server;
@@ -153,6 +153,6 @@ final class TurnProtocolDetector extends ByteToMessageDecoder {
     @Override
     @SuppressWarnings("deprecation") // Netty still reports inbound errors through this deprecated method.
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        RelayLoop.failed(ctx.channel(), cause);
+        RelayEventLoop.failed(ctx.channel(), cause);
     }
 }

@@ -16,13 +16,13 @@ final class TurnStreamDecoder extends ChannelInboundHandlerAdapter {
     /** The event that signals that the connection no longer has an allocation. */
     static final Object RELEASED = new Object();
 
-    private final RelayLoop loop;
+    private final RelayEventLoop loop;
     private final Relay relay;
     private final TcpClientTransport leg;
     private @Nullable ByteBuf remainder;
     private boolean spliced;
 
-    TurnStreamDecoder(RelayLoop loop, Relay relay, TcpClientTransport leg) {
+    TurnStreamDecoder(RelayEventLoop loop, Relay relay, TcpClientTransport leg) {
         this.loop = loop;
         this.relay = relay;
         this.leg = leg;
@@ -96,7 +96,7 @@ final class TurnStreamDecoder extends ChannelInboundHandlerAdapter {
             if (forwardTo == null) {
                 relay.fromClient(leg, view);
             } else {
-                forwardTo.forward(RelayLoop.copy(view));
+                forwardTo.forward(RelayEventLoop.copy(view));
             }
             view.setIndex(0, view.capacity());
             at += length;
@@ -156,6 +156,6 @@ final class TurnStreamDecoder extends ChannelInboundHandlerAdapter {
     @Override
     @SuppressWarnings("deprecation") // Netty still reports inbound errors through this deprecated method.
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        RelayLoop.failed(ctx.channel(), cause);
+        RelayEventLoop.failed(ctx.channel(), cause);
     }
 }

@@ -62,7 +62,7 @@ final class UdpClientListener implements UdpSocket.Receiver {
         }
         CrossLoopForwarder.ProxyLeg forwardTo = leg.forwardTo;
         if (forwardTo != null) {
-            forwardTo.forward(RelayLoop.copy(view));
+            forwardTo.forward(RelayEventLoop.copy(view));
             return;
         }
         relay.fromClient(leg, view);

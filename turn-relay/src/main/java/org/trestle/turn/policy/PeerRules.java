@@ -27,7 +27,7 @@ public final class PeerRules implements PeerPolicy {
     private final Settings settings;
     private volatile List<IpNetwork> own;
     private volatile LocalEndpoints local;
-    private final Supplier<? extends Collection<RelayedPorts>> relays;
+    private final Supplier<? extends Collection<RelayAddressAndPortRange>> relays;
 
     /**
      * The configuration of the rules that decide which peers TURN clients may reach.
@@ -66,7 +66,7 @@ public final class PeerRules implements PeerPolicy {
     }
 
     /** @param relays supplies the relay port ranges of the cluster's other relays; called for each permission */
-    public PeerRules(Settings settings, Supplier<? extends Collection<RelayedPorts>> relays) {
+    public PeerRules(Settings settings, Supplier<? extends Collection<RelayAddressAndPortRange>> relays) {
         this.settings = settings;
         this.relays = relays;
         this.own = hosts(settings.own());
@@ -106,7 +106,7 @@ public final class PeerRules implements PeerPolicy {
     }
 
     private @Nullable String checkAddress(long high, long low, int port, boolean tcp) {
-        IpNetwork never = first(SpecialRanges.NEVER, high, low);
+        IpNetwork never = first(SpecialPurposeIpRanges.NEVER, high, low);
         if (never != null) {
             return "not a unicast host address, in " + never;
         }
@@ -114,7 +114,7 @@ public final class PeerRules implements PeerPolicy {
         if (denied != null) {
             return "denied by trestle.turn.peers.deny " + denied;
         }
-        boolean loopback = first(SpecialRanges.LOOPBACK, high, low) != null;
+        boolean loopback = first(SpecialPurposeIpRanges.LOOPBACK, high, low) != null;
         if (loopback
                 && settings.loopback()
                 && (port == ANY_PORT || !local.listening().contains(port))) {
@@ -136,7 +136,7 @@ public final class PeerRules implements PeerPolicy {
             return "port " + port + " of another relay's host, which is not a relayed port (trestle.turn.peers.allow "
                     + "opens networks)";
         }
-        IpNetwork special = first(SpecialRanges.ALL, high, low);
+        IpNetwork special = first(SpecialPurposeIpRanges.ALL, high, low);
         return special == null
                 ? null
                 : "special-purpose network " + special + " (trestle.turn.peers.allow opens networks)";
@@ -182,6 +182,8 @@ public final class PeerRules implements PeerPolicy {
     }
 
     private boolean addressDependsOnPort(long high, long low) {
-        return first(own, high, low) != null || first(SpecialRanges.LOOPBACK, high, low) != null || isRelay(high, low);
+        return first(own, high, low) != null
+                || first(SpecialPurposeIpRanges.LOOPBACK, high, low) != null
+                || isRelay(high, low);
     }
 }

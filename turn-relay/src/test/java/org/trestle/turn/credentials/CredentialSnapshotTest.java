@@ -15,14 +15,14 @@ import org.junit.jupiter.api.Test;
 final class CredentialSnapshotTest {
     private static final Instant NOW = Instant.ofEpochSecond(1_800_000_000);
     private static final Instant LONG_AGO = NOW.minus(Duration.ofDays(30));
-    private static final SharedKey SIX = new SharedKey(6, "the sixth key", LONG_AGO, null);
-    private static final SharedKey SEVEN = new SharedKey(7, "the seventh key", LONG_AGO, null);
+    private static final TurnRestSharedSecret SIX = new TurnRestSharedSecret(6, "the sixth key", LONG_AGO, null);
+    private static final TurnRestSharedSecret SEVEN = new TurnRestSharedSecret(7, "the seventh key", LONG_AGO, null);
 
-    private static CredentialSnapshot keys(SharedKey... keys) {
+    private static CredentialSnapshot keys(TurnRestSharedSecret... keys) {
         return new CredentialSnapshot(Map.of(), List.of(keys), Map.of());
     }
 
-    private static IssuedCredentials issue(SharedKey key, Duration lifetime) {
+    private static IssuedCredentials issue(TurnRestSharedSecret key, Duration lifetime) {
         return Objects.requireNonNull(keys(key).issue("alice@example.com", lifetime, NOW));
     }
 
@@ -113,13 +113,13 @@ final class CredentialSnapshotTest {
         assertTrue((refusal.message()).contains("off by 94 s"));
     }
 
-    private static CredentialSnapshot revoked(long generation, int upToEpoch, SharedKey... keys) {
+    private static CredentialSnapshot revoked(long generation, int upToEpoch, TurnRestSharedSecret... keys) {
         return new CredentialSnapshot(
                 Map.of(), List.of(keys), Map.of("alice@example.com", new Revocation(generation, upToEpoch)));
     }
 
     /** Creates credentials as an external program would that has the key and knows the formula. */
-    private static IssuedCredentials external(SharedKey key, String username) {
+    private static IssuedCredentials external(TurnRestSharedSecret key, String username) {
         return new IssuedCredentials(username, TimeLimitedUsername.password(key.secret(), username), NOW, key.epoch());
     }
 
@@ -150,7 +150,7 @@ final class CredentialSnapshotTest {
 
     @Test
     void externalIssuerNeedsTheGenerationOrANewerKeyAfterRevocation() {
-        SharedKey eight = new SharedKey(8, "the eighth key", NOW, null);
+        TurnRestSharedSecret eight = new TurnRestSharedSecret(8, "the eighth key", NOW, null);
         CredentialSnapshot snapshot = revoked(3, 7, SEVEN, eight);
         assertNull(fitting(snapshot, external(SEVEN, "1800003600;3:alice@example.com"), NOW)
                 .refusal());

@@ -20,8 +20,8 @@ import org.trestle.turn.stun.PasswordAlgorithm;
 final class SnapshotCredentialLookupTest {
     private static final String REALM = "trestle";
     private static final Instant NOW = Instant.ofEpochSecond(1_800_000_000);
-    private static final SharedKey ONE = new SharedKey(1, "the first key of all", NOW, null);
-    private static final SharedKey TWO = new SharedKey(2, "the second key of all", NOW, null);
+    private static final TurnRestSharedSecret ONE = new TurnRestSharedSecret(1, "the first key of all", NOW, null);
+    private static final TurnRestSharedSecret TWO = new TurnRestSharedSecret(2, "the second key of all", NOW, null);
 
     private CredentialSnapshot snapshot = CredentialSnapshot.EMPTY;
     private Instant now = NOW;

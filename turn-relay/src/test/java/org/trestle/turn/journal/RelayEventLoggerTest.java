@@ -44,15 +44,16 @@ final class RelayEventLoggerTest {
 
     @Test
     void someUsersBehindOneAddressShareALine() {
-        for (int i = 0; i < 10 * RefusalTracker.MAX_ENTRIES; i++) {
+        for (int i = 0; i < 10 * RejectedRequestTracker.MAX_ENTRIES; i++) {
             millis += 1000;
             String line = journal.line("192.0.2.1", "user" + i, RelayRefusal.UNKNOWN_USER, "");
-            boolean oneMore = (i - RefusalTracker.MAX_USERS_PER_ADDRESS) % 60 == 0;
-            assertEquals(i < RefusalTracker.MAX_USERS_PER_ADDRESS || oneMore, line != null, "user " + i);
+            boolean oneMore = (i - RejectedRequestTracker.MAX_USERS_PER_ADDRESS) % 60 == 0;
+            assertEquals(i < RejectedRequestTracker.MAX_USERS_PER_ADDRESS || oneMore, line != null, "user " + i);
         }
         assertEquals(
-                RefusalTracker.MAX_USERS_PER_ADDRESS + 1, journal.refusals().size());
-        for (int i = 0; i < RefusalTracker.MAX_ENTRIES; i++) {
+                RejectedRequestTracker.MAX_USERS_PER_ADDRESS + 1,
+                journal.refusals().size());
+        for (int i = 0; i < RejectedRequestTracker.MAX_ENTRIES; i++) {
             journal.line("198.51.100." + i, null, RelayRefusal.UNKNOWN_USER, "");
         }
         millis += 1000;
@@ -64,9 +65,9 @@ final class RelayEventLoggerTest {
     void aFloodIsCountedNotLogged() {
         for (int i = 0; i < 10_000; i++) {
             String line = journal.line("198.51.100." + i, null, RelayRefusal.UNKNOWN_USER, "");
-            assertEquals(i < RefusalTracker.MAX_LINES_PER_SECOND, line != null);
+            assertEquals(i < RejectedRequestTracker.MAX_LINES_PER_SECOND, line != null);
         }
-        assertEquals(RefusalTracker.MAX_ENTRIES, journal.refusals().size());
+        assertEquals(RejectedRequestTracker.MAX_ENTRIES, journal.refusals().size());
         millis += 1000;
         String line = journal.line("203.0.113.1", null, RelayRefusal.NO_PORTS, "");
         assertNotNull(line);

@@ -31,8 +31,8 @@ final class PeerRulesTest {
     }
 
     private static PeerRules rules(List<String> allow, List<String> deny, boolean loopback, String... relays) {
-        Collection<RelayedPorts> others = Arrays.stream(relays)
-                .map(relay -> new RelayedPorts(ip(relay), 24000, 29999))
+        Collection<RelayAddressAndPortRange> others = Arrays.stream(relays)
+                .map(relay -> new RelayAddressAndPortRange(ip(relay), 24000, 29999))
                 .toList();
         return new PeerRules(settings(allow, deny, loopback, OWN, "10.0.0.5", "0.0.0.0"), () -> others);
     }
@@ -222,9 +222,9 @@ final class PeerRulesTest {
         PeerRules rules = new PeerRules(
                 settings(List.of(), List.of(), false, OWN),
                 () -> List.of(
-                        new RelayedPorts(ip("10.61.7.92"), 40000, 40999),
-                        new RelayedPorts(ip("10.61.7.92"), 50000, 50999),
-                        new RelayedPorts(ip("10.61.7.93"), 24000, 29999)));
+                        new RelayAddressAndPortRange(ip("10.61.7.92"), 40000, 40999),
+                        new RelayAddressAndPortRange(ip("10.61.7.92"), 50000, 50999),
+                        new RelayAddressAndPortRange(ip("10.61.7.93"), 24000, 29999)));
         assertNull(refusal(rules, "10.61.7.92", 40000));
         assertNull(refusal(rules, "10.61.7.92", 50999));
         assertNotNull(refusal(rules, "10.61.7.92", 24000));
@@ -235,7 +235,7 @@ final class PeerRulesTest {
     /** Three nodes run on 127.0.0.1, .2 and .3, so the clients are on this host too. */
     @Test
     void relaysOfAClusterOnOneMachineReachEachOther() {
-        List<RelayedPorts> others = List.of(new RelayedPorts(ip("127.0.0.2"), 24000, 29999));
+        List<RelayAddressAndPortRange> others = List.of(new RelayAddressAndPortRange(ip("127.0.0.2"), 24000, 29999));
         PeerRules rules = new PeerRules(settings(List.of("0.0.0.0/0"), List.of(), false, "127.0.0.1"), () -> others);
         assertNull(refusal(rules, "127.0.0.2", 25000));
         assertNull(refusal(rules, "127.0.0.2", PeerPolicy.ANY_PORT));

@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.turn.credentials.Revocation;
-import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.SnapshotCredentialLookup;
 import org.trestle.turn.credentials.StaticUser;
+import org.trestle.turn.credentials.TurnRestSharedSecret;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.TransportAddress;
@@ -29,9 +29,9 @@ final class RefusalCausesTest {
 
     private final SimRelay sim = new SimRelay();
     private final Instant start = Instant.ofEpochMilli(sim.clock.epochMillis());
-    private final SharedKey five = new SharedKey(5, "the fifth of the keys", start, null);
-    private final SharedKey six = new SharedKey(6, "the sixth of the keys", start, null);
-    private final SharedKey seven = new SharedKey(7, "the seventh of the keys", start, null);
+    private final TurnRestSharedSecret five = new TurnRestSharedSecret(5, "the fifth of the keys", start, null);
+    private final TurnRestSharedSecret six = new TurnRestSharedSecret(6, "the sixth of the keys", start, null);
+    private final TurnRestSharedSecret seven = new TurnRestSharedSecret(7, "the seventh of the keys", start, null);
     private CredentialSnapshot snapshot = snapshot(Map.of(), five.retired(start), six.retired(start), seven);
 
     @BeforeEach
@@ -40,11 +40,11 @@ final class RefusalCausesTest {
                 new SnapshotCredentialLookup(() -> snapshot, FakeCredentials.REALM, sim.clock::epochMillis);
     }
 
-    private static CredentialSnapshot snapshot(Map<String, Revocation> revoked, SharedKey... keys) {
+    private static CredentialSnapshot snapshot(Map<String, Revocation> revoked, TurnRestSharedSecret... keys) {
         return new CredentialSnapshot(Map.of("bench", new StaticUser("bench", "secret")), List.of(keys), revoked);
     }
 
-    private IssuedCredentials madeWith(SharedKey key) {
+    private IssuedCredentials madeWith(TurnRestSharedSecret key) {
         IssuedCredentials issued = new CredentialSnapshot(Map.of(), List.of(key), Map.of()).issue("erin", HOUR, start);
         assertNotNull(issued);
         return issued;
@@ -174,7 +174,7 @@ final class RefusalCausesTest {
 
     @Test
     void unknownKeyIsReportedAsWrongPassword() {
-        IssuedCredentials foreign = madeWith(new SharedKey(8, "a key of somebody else", start, null));
+        IssuedCredentials foreign = madeWith(new TurnRestSharedSecret(8, "a key of somebody else", start, null));
         String none = "WRONG_PASSWORD the username is time-limited, but the password was not derived from any known key"
                 + " (epochs 7, 6 retired, 5 retired)";
         refused(foreign, none);

@@ -22,7 +22,7 @@ import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.ControlCodec;
 import org.trestle.edge.protocol.ControlMessage;
-import org.trestle.edge.protocol.EdgeReport;
+import org.trestle.edge.protocol.EdgeStatusReport;
 
 /** The edge's end of a control link. It authenticates the node, and then passes its messages to {@link NodeTunnels}. */
 final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessage> {
@@ -47,12 +47,12 @@ final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessag
     record Dependencies(
             SslContext tls,
             AdvertisedEdgeConfig profile,
-            ClusterAuthorizer gate,
+            ClusterEnrollmentAuthorizer gate,
             NodeTunnels nodes,
             OutboundTunnels outbound,
-            LocalRelay relay,
-            ForwarderJournal journal,
-            Function<ControlMessage.StatusRequest, EdgeReport> report) {}
+            EdgeTurnRelayOperations relay,
+            ConnectionEventLogger journal,
+            Function<ControlMessage.StatusRequest, EdgeStatusReport> report) {}
 
     private ControlLinkHandler(Dependencies edge, SocketChannel channel, InetAddress peer, Runnable authenticated) {
         this.edge = edge;

@@ -25,10 +25,10 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.edge.protocol.PublicPort;
 import org.trestle.net.AcceptFailureBackoff;
-import org.trestle.net.Admission;
-import org.trestle.net.EventCounters;
+import org.trestle.net.EnumMetricCounters;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.NettyTransportSelector;
-import org.trestle.net.SwitchableListener;
+import org.trestle.net.ReopenableServerSocket;
 
 /**
  * Opens the ports of an edge: the tunnel port for the cluster's nodes, and the public ports for clients. The public
@@ -54,22 +54,23 @@ public final class Forwarder {
 
     private final EventLoopGroup group = NettyTransportSelector.group(1, "edge");
     private final EventLoop loop = group.next();
-    private final ForwarderJournal journal = new ForwarderJournal();
+    private final ConnectionEventLogger journal = new ConnectionEventLogger();
     private final ForwarderSettings settings;
     private final NodeTunnels nodes;
-    private final SwitchableListener tunnelPort;
-    private final Map<PublicPort, SwitchableListener> publicPorts = new EnumMap<>(PublicPort.class);
+    private final ReopenableServerSocket tunnelPort;
+    private final Map<PublicPort, ReopenableServerSocket> publicPorts = new EnumMap<>(PublicPort.class);
     private final Set<PublicPort> failing = EnumSet.noneOf(PublicPort.class);
     private boolean accepting;
     private boolean federating;
 
-    private Forwarder(ForwarderSettings settings, ClusterAuthorizer gate, LocalRelay relay) throws SSLException {
+    private Forwarder(ForwarderSettings settings, ClusterEnrollmentAuthorizer gate, EdgeTurnRelayOperations relay)
+            throws SSLException {
         this.settings = settings;
         this.nodes = new NodeTunnels(loop, gate, relay, this::updatePublicPorts);
-        Admission clients =
-                new Admission(settings.maxConnections(), settings.maxPendingPerAddress(), journal.admissions());
-        QueuedDataBudget budget =
-                new QueuedDataBudget(settings.maxQueuedBytes(), () -> journal.count(ForwarderJournal.Outcome.SHED));
+        ListenerConnectionLimiter clients = new ListenerConnectionLimiter(
+                settings.maxConnections(), settings.maxPendingPerAddress(), journal.admissions());
+        QueuedDataBudget budget = new QueuedDataBudget(
+                settings.maxQueuedBytes(), () -> journal.count(ConnectionEventLogger.Outcome.SHED));
         PendingClient.Dependencies forClients =
                 new PendingClient.Dependencies(settings, clients, nodes, relay, budget, journal);
         for (PublicPort port : PublicPort.values()) {
@@ -93,18 +94,20 @@ public final class Forwarder {
                         clients.connections(),
                         relay.state(),
                         request.withLog() ? settings.logLines().get() : List.of()));
-        Admission tunnels = new Admission(
+        ListenerConnectionLimiter tunnels = new ListenerConnectionLimiter(
                 MAX_PENDING_TUNNEL_CONNECTIONS,
                 MAX_PENDING_TUNNEL_CONNECTIONS_PER_ADDRESS,
-                new EventCounters<>(Admission.Event.class));
-        this.tunnelPort = listener(settings.tunnel(), channel -> TunnelPortDetector.accept(channel, tunnels, forNodes));
+                new EnumMetricCounters<>(ListenerConnectionLimiter.Event.class));
+        this.tunnelPort =
+                listener(settings.tunnel(), channel -> TunnelConnectionClassifier.accept(channel, tunnels, forNodes));
     }
 
     /**
      * Creates a forwarder and opens the tunnel port, to which the cluster's nodes connect. If that port cannot be
      * opened, the returned stage fails with an {@link IOException}.
      */
-    public static CompletionStage<Forwarder> start(ForwarderSettings settings, ClusterAuthorizer gate, LocalRelay relay)
+    public static CompletionStage<Forwarder> start(
+            ForwarderSettings settings, ClusterEnrollmentAuthorizer gate, EdgeTurnRelayOperations relay)
             throws SSLException {
         Forwarder forwarder = new Forwarder(settings, gate, relay);
         long tickMillis = settings.profile().timeoutMillis() / NodeTunnels.TICKS_PER_TIMEOUT;
@@ -120,7 +123,7 @@ public final class Forwarder {
                 });
     }
 
-    private SwitchableListener listener(InetSocketAddress address, Consumer<SocketChannel> accept) {
+    private ReopenableServerSocket listener(InetSocketAddress address, Consumer<SocketChannel> accept) {
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(group)
                 .channel(NettyTransportSelector.serverChannel(group))
@@ -138,7 +141,8 @@ public final class Forwarder {
                     protected void initChannel(Channel listening) {
                         listening
                                 .pipeline()
-                                .addLast(new AcceptFailureBackoff(journal.admissions()), new DeferredRegistration());
+                                .addLast(
+                                        new AcceptFailureBackoff(journal.admissions()), new DeferredChannelRegistrar());
                     }
                 })
                 .childHandler(new ChannelInitializer<SocketChannel>() {
@@ -147,7 +151,7 @@ public final class Forwarder {
                         accept.accept(channel);
                     }
                 });
-        return new SwitchableListener(bootstrap, address);
+        return new ReopenableServerSocket(bootstrap, address);
     }
 
     /**
@@ -192,7 +196,7 @@ public final class Forwarder {
         CompletableFuture<Void> closed = new CompletableFuture<>();
         if (!group.isShuttingDown()) {
             loop.execute(() -> {
-                publicPorts.values().forEach(SwitchableListener::close);
+                publicPorts.values().forEach(ReopenableServerSocket::close);
                 tunnelPort.close();
                 accepting = false;
                 nodes.close();

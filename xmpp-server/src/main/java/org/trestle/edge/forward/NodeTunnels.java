@@ -41,8 +41,8 @@ final class NodeTunnels {
     private static final int MAX_NODES = 64;
 
     private final EventLoop loop;
-    private final ClusterAuthorizer gate;
-    private final LocalRelay relay;
+    private final ClusterEnrollmentAuthorizer gate;
+    private final EdgeTurnRelayOperations relay;
     private final Runnable onChange;
     private final SecureRandom random = new SecureRandom();
     private final Map<String, NodeTunnel> byInstance = new HashMap<>();
@@ -58,7 +58,7 @@ final class NodeTunnels {
     private record Waiting(NodeTunnel node, PendingClient client, Future<?> expiry) {}
 
     /** @param onChange called when {@link #acceptsClients} may have changed */
-    NodeTunnels(EventLoop loop, ClusterAuthorizer gate, LocalRelay relay, Runnable onChange) {
+    NodeTunnels(EventLoop loop, ClusterEnrollmentAuthorizer gate, EdgeTurnRelayOperations relay, Runnable onChange) {
         this.loop = loop;
         this.gate = gate;
         this.relay = relay;

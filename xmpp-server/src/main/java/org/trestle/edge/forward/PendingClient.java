@@ -18,9 +18,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.edge.forward.ForwarderJournal.Outcome;
+import org.trestle.edge.forward.ConnectionEventLogger.Outcome;
 import org.trestle.edge.protocol.PublicPort;
-import org.trestle.net.Admission;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
 
@@ -58,20 +58,20 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
     /** The parts of the edge that all clients share. */
     record Dependencies(
             ForwarderSettings settings,
-            Admission admission,
+            ListenerConnectionLimiter admission,
             NodeTunnels nodes,
-            LocalRelay relay,
+            EdgeTurnRelayOperations relay,
             QueuedDataBudget budget,
-            ForwarderJournal journal) {}
+            ConnectionEventLogger journal) {}
 
     /**
      * Stops counting the connection against the edge's connection limits when it closes. This listener is a separate
      * object because the connection outlives the {@code PendingClient} handler.
      */
     private static final class AdmissionSlot implements ChannelFutureListener {
-        Admission.Ticket ticket;
+        ListenerConnectionLimiter.Ticket ticket;
 
-        AdmissionSlot(Admission.Ticket ticket) {
+        AdmissionSlot(ListenerConnectionLimiter.Ticket ticket) {
             this.ticket = ticket;
         }
 
@@ -81,7 +81,8 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private PendingClient(Dependencies edge, SocketChannel channel, PublicPort port, Admission.Ticket ticket) {
+    private PendingClient(
+            Dependencies edge, SocketChannel channel, PublicPort port, ListenerConnectionLimiter.Ticket ticket) {
         this.edge = edge;
         this.channel = channel;
         this.port = port;
@@ -101,7 +102,7 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
             return;
         }
         ConnectionPeer peer = ConnectionPeer.of(channel);
-        Admission.Ticket ticket = edge.settings().proxies().isProxy(peer)
+        ListenerConnectionLimiter.Ticket ticket = edge.settings().proxies().isProxy(peer)
                 ? edge.admission().admitProxy(peer, channel::close)
                 : edge.admission().admit(peer, channel::close);
         if (ticket == null) {
@@ -143,7 +144,7 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
         proxyHeaderDue = false;
         client = identified.peer().client();
         slot.ticket.release();
-        Admission.Ticket ticket = edge.admission().admit(identified.peer(), channel::close);
+        ListenerConnectionLimiter.Ticket ticket = edge.admission().admit(identified.peer(), channel::close);
         if (ticket == null) {
             channel.close();
             return false;
@@ -153,7 +154,7 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
     }
 
     private void route() {
-        ClientRoute route = ClientRoute.of(
+        ClientForwardingTarget route = ClientForwardingTarget.of(
                 port, received, edge.nodes().policy().names(), edge.settings().profile());
         if (route == null) {
             return;

@@ -132,13 +132,13 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
             out.writeBoolean(reply.foreign());
         } else if (message instanceof Configure configure) {
             out.writeByte(CONFIGURE);
-            PolicyFormat.write(out, configure.policy());
+            EdgePolicyCodec.write(out, configure.policy());
         } else if (message instanceof Open open) {
             out.writeByte(OPEN);
             write(out, open.ticket());
             out.writeUTF(open.port().name());
-            WireFields.socket(out, open.client());
-            WireFields.socket(out, open.server());
+            ControlMessageFieldCodec.socket(out, open.client());
+            ControlMessageFieldCodec.socket(out, open.server());
         } else if (message instanceof Decline decline) {
             out.writeByte(DECLINE);
             write(out, decline.ticket());
@@ -147,11 +147,11 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
             out.writeBoolean(request.withLog());
         } else if (message instanceof Status status) {
             out.writeByte(STATUS);
-            ReportFormat.write(out, status.report());
+            EdgeStatusReportCodec.write(out, status.report());
         } else if (message instanceof ControlMessage.Connect connect) {
             out.writeByte(CONNECT);
             write(out, connect.ticket());
-            WireFields.socket(out, connect.server());
+            ControlMessageFieldCodec.socket(out, connect.server());
         } else if (message instanceof ControlMessage.Connected connected) {
             out.writeByte(CONNECTED);
             write(out, connected.ticket());
@@ -166,25 +166,30 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
     private static @Nullable ControlMessage read(DataInputStream in) throws IOException {
         return switch (in.readUnsignedByte()) {
             case ENROLL -> new Enroll(in.readInt(), in.readUTF());
-            case HELLO -> new Hello(in.readInt(), WireFields.text(in), WireFields.text(in), WireFields.text(in));
+            case HELLO ->
+                new Hello(
+                        in.readInt(),
+                        ControlMessageFieldCodec.text(in),
+                        ControlMessageFieldCodec.text(in),
+                        ControlMessageFieldCodec.text(in));
             case WELCOME -> new Welcome(profile(in));
-            case REFUSED -> new Refused(WireFields.text(in));
+            case REFUSED -> new Refused(ControlMessageFieldCodec.text(in));
             case HEARTBEAT -> new Heartbeat(in.readLong(), in.readBoolean());
             case HEARTBEAT_REPLY ->
                 new HeartbeatReply(in.readLong(), in.readLong(), in.readBoolean(), in.readBoolean());
-            case CONFIGURE -> new Configure(PolicyFormat.read(in));
+            case CONFIGURE -> new Configure(EdgePolicyCodec.read(in));
             case OPEN ->
                 new Open(
                         ticket(in),
-                        PublicPort.valueOf(WireFields.text(in)),
-                        WireFields.socket(in),
-                        WireFields.socket(in));
+                        PublicPort.valueOf(ControlMessageFieldCodec.text(in)),
+                        ControlMessageFieldCodec.socket(in),
+                        ControlMessageFieldCodec.socket(in));
             case DECLINE -> new Decline(ticket(in));
             case STATUS_REQUEST -> new StatusRequest(in.readBoolean());
-            case STATUS -> new Status(ReportFormat.read(in));
+            case STATUS -> new Status(EdgeStatusReportCodec.read(in));
             case REVOKE -> new Revoke();
-            case CONNECT -> new ControlMessage.Connect(ticket(in), WireFields.socket(in));
-            case CONNECTED -> new ControlMessage.Connected(ticket(in), WireFields.text(in));
+            case CONNECT -> new ControlMessage.Connect(ticket(in), ControlMessageFieldCodec.socket(in));
+            case CONNECTED -> new ControlMessage.Connected(ticket(in), ControlMessageFieldCodec.text(in));
             default -> null;
         };
     }
@@ -199,7 +204,7 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
     }
 
     private static void write(DataOutputStream out, AdvertisedEdgeConfig profile) throws IOException {
-        WireFields.address(out, profile.publicAddress());
+        ControlMessageFieldCodec.address(out, profile.publicAddress());
         out.writeShort(profile.httpsPort());
         out.writeShort(profile.clientPort());
         out.writeShort(profile.httpPort());
@@ -216,7 +221,7 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
 
     private static AdvertisedEdgeConfig profile(DataInputStream in) throws IOException {
         return new AdvertisedEdgeConfig(
-                WireFields.address(in),
+                ControlMessageFieldCodec.address(in),
                 in.readUnsignedShort(),
                 in.readUnsignedShort(),
                 in.readUnsignedShort(),

@@ -91,7 +91,7 @@ public sealed interface ControlMessage {
     record StatusRequest(boolean withLog) implements ControlMessage {}
 
     /** The edge's reply to a {@link StatusRequest}. */
-    record Status(EdgeReport report) implements ControlMessage {}
+    record Status(EdgeStatusReport report) implements ControlMessage {}
 
     /**
      * Sent by a node when the edge has been removed from the cluster. The edge must discard its TURN keys, disconnect

@@ -4,7 +4,7 @@ import java.time.Duration;
 import org.trestle.cluster.budget.NodeMemory;
 
 /**
- * The limits on concurrent logins that a {@link HandshakeGate} enforces.
+ * The limits on concurrent logins that a {@link ConcurrentHandshakeLimiter} enforces.
  *
  * @param slots the number of logins that may be in progress at once
  * @param perTurn the number of logins that may start per event loop iteration, so that established connections are

@@ -1,7 +1,7 @@
 package org.trestle.net.admission;
 
 /**
- * The priority classes of login handshakes, from highest to lowest. A {@link HandshakeGate} has one queue for each
+ * The priority classes of login handshakes, from highest to lowest. A {@link ConcurrentHandshakeLimiter} has one queue for each
  * class.
  */
 enum HandshakePriority {

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The queue of logins of one priority class ({@link HandshakePriority}) that are waiting to start, in order of arrival.
- * Guarded by the lock of its {@link HandshakeGate}.
+ * Guarded by the lock of its {@link ConcurrentHandshakeLimiter}.
  */
 final class HandshakeQueue {
     /**
@@ -18,7 +18,7 @@ final class HandshakeQueue {
     private static final int FAIR_SHARE = 4;
 
     private final int capacity;
-    private final Set<Handshake> waiting = new LinkedHashSet<>();
+    private final Set<LoginHandshakePermit> waiting = new LinkedHashSet<>();
     private final Map<String, Integer> perAddress = new HashMap<>();
 
     HandshakeQueue(int capacity) {
@@ -35,12 +35,12 @@ final class HandshakeQueue {
         return size < capacity / 2 || (size < capacity && perAddress.getOrDefault(address, 0) < FAIR_SHARE);
     }
 
-    void add(Handshake handshake) {
+    void add(LoginHandshakePermit handshake) {
         waiting.add(handshake);
         perAddress.merge(handshake.address, 1, Integer::sum);
     }
 
-    boolean remove(Handshake handshake) {
+    boolean remove(LoginHandshakePermit handshake) {
         boolean removed = waiting.remove(handshake);
         if (removed) {
             perAddress.computeIfPresent(handshake.address, (address, count) -> count == 1 ? null : count - 1);
@@ -49,7 +49,7 @@ final class HandshakeQueue {
     }
 
     @Nullable
-    Handshake oldest() {
+    LoginHandshakePermit oldest() {
         return waiting.isEmpty() ? null : waiting.iterator().next();
     }
 }

@@ -8,7 +8,7 @@ import java.time.Duration;
  *
  * <p>If even the fastest login is slow, the host or the network is saturated. The timeout then grows, so fewer new
  * logins start and those in progress can finish. Slow clients alone cannot lengthen the timeout, as long as other
- * clients are fast. Guarded by the lock of the {@link HandshakeGate}.
+ * clients are fast. Guarded by the lock of the {@link ConcurrentHandshakeLimiter}.
  */
 final class HandshakeSlotTimeout {
     static final Duration MIN = Duration.ofMillis(250);

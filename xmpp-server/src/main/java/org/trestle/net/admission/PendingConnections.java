@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Budget;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.ResourceBudget;
 
 /**
  * Limits the connections that have no session yet, per address, per listener and per node. Thread-safe.
@@ -36,7 +36,7 @@ public final class PendingConnections {
     PendingConnections(int limit, LongSupplier nanos, MeterRegistry registry) {
         this.limit = limit;
         this.nanos = nanos;
-        this.shed = Budget.observe(Resource.PENDING_CONNECTIONS, this::size, this::limit, registry);
+        this.shed = ResourceBudget.observe(LimitedResource.PENDING_CONNECTIONS, this::size, this::limit, registry);
     }
 
     /**

@@ -19,7 +19,7 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.turn.net.DecoderBuffer;
 
 /**
- * Counts the input and output buffers of one connection against the node's memory limits ({@link BufferBudgets}). It
+ * Counts the input and output buffers of one connection against the node's memory limits ({@link ConnectionResourceBudgets}). It
  * resets the connection if the connection is evicted to free memory, or if the peer leaves too much output unread.
  *
  * <p>It is the first handler of the pipeline, so it also counts output that the TLS handler generates itself, such as
@@ -59,9 +59,9 @@ public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
     }
 
     private final Channel channel;
-    private final BufferBudgets budgets;
-    private final SheddingBudget.Account input;
-    private final SheddingBudget.Account output;
+    private final ConnectionResourceBudgets budgets;
+    private final EvictingMemoryBudget.Account input;
+    private final EvictingMemoryBudget.Account output;
     private final List<DecoderBuffer> decoders = new ArrayList<>(2);
 
     private LongSupplier protocolBytes = () -> 0;
@@ -75,7 +75,7 @@ public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
     private boolean removed;
     private volatile boolean aborted;
 
-    private ConnectionBufferLimiter(Channel channel, BufferBudgets budgets) {
+    private ConnectionBufferLimiter(Channel channel, ConnectionResourceBudgets budgets) {
         this.channel = channel;
         this.budgets = budgets;
         this.input = budgets.input().open(this::abort);
@@ -83,7 +83,7 @@ public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
     }
 
     /** Returns the channel's {@code ConnectionBufferLimiter}, and first adds one to the pipeline if there is none. */
-    public static ConnectionBufferLimiter install(Channel channel, BufferBudgets budgets) {
+    public static ConnectionBufferLimiter install(Channel channel, ConnectionResourceBudgets budgets) {
         ConnectionBufferLimiter guard = channel.pipeline().get(ConnectionBufferLimiter.class);
         if (guard == null) {
             guard = new ConnectionBufferLimiter(channel, budgets);
@@ -105,10 +105,10 @@ public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
     }
 
     private static final class Detached {
-        static final BufferBudgets BUDGETS = BufferBudgets.standalone();
+        static final ConnectionResourceBudgets BUDGETS = ConnectionResourceBudgets.standalone();
     }
 
-    public BufferBudgets budgets() {
+    public ConnectionResourceBudgets budgets() {
         return budgets;
     }
 
@@ -157,7 +157,7 @@ public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
         for (int i = 0; i < decoders.size(); i++) {
             bytes += decoders.get(i).bytes(channel.pipeline());
         }
-        input.set(removed || aborted ? 0 : BufferBudgets.inputCharge(bytes), priority);
+        input.set(removed || aborted ? 0 : ConnectionResourceBudgets.inputCharge(bytes), priority);
     }
 
     @Override

@@ -8,10 +8,10 @@ public interface BodySink {
     CompletionStage<Void> write(byte[] piece);
 
     /** Returns the response. It is called after the last piece has been written. */
-    CompletionStage<HttpAnswer> finish();
+    CompletionStage<HttpRouteResponse> finish();
 
     /** Returns the response to a failure of {@link #write} or {@link #finish}. */
-    HttpAnswer failureResponse(Throwable failure);
+    HttpRouteResponse failureResponse(Throwable failure);
 
     /**
      * Releases the sink's resources. It is called exactly once, and never while a {@link #write} or {@link #finish} is

@@ -46,12 +46,12 @@ public record CorsRoute(HttpRoute route, List<String> origins) implements HttpRo
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         String origin = request.header(HttpHeaderNames.ORIGIN);
         if (origin == null) {
             return route.answer(request).thenApply(this::varying);
         }
-        HttpAnswer refusal = refusal(request);
+        HttpRouteResponse refusal = refusal(request);
         if (refusal != null) {
             return HttpRoute.now(varying(refusal));
         }
@@ -61,7 +61,7 @@ public record CorsRoute(HttpRoute route, List<String> origins) implements HttpRo
     }
 
     @Override
-    public HttpAnswer refusal(HttpResponseStatus status, String reason) {
+    public HttpRouteResponse refusal(HttpResponseStatus status, String reason) {
         return route.refusal(status, reason);
     }
 
@@ -70,20 +70,20 @@ public record CorsRoute(HttpRoute route, List<String> origins) implements HttpRo
                 && request.header(HttpHeaderNames.ACCESS_CONTROL_REQUEST_METHOD) != null;
     }
 
-    private static HttpAnswer preflightResponse() {
-        return HttpAnswer.empty(HttpResponseStatus.NO_CONTENT)
+    private static HttpRouteResponse preflightResponse() {
+        return HttpRouteResponse.empty(HttpResponseStatus.NO_CONTENT)
                 .with(HttpHeaderNames.ACCESS_CONTROL_ALLOW_METHODS, "GET, POST")
                 .with(HttpHeaderNames.ACCESS_CONTROL_ALLOW_HEADERS, "Content-Type")
                 .with(HttpHeaderNames.ACCESS_CONTROL_MAX_AGE, PREFLIGHT_MAX_AGE_SECONDS);
     }
 
     /** Tells caches that the response depends on the origin, unless all origins are allowed. */
-    private HttpAnswer varying(HttpAnswer answer) {
+    private HttpRouteResponse varying(HttpRouteResponse answer) {
         return origins.contains(ANY) ? answer : answer.with(HttpHeaderNames.VARY, "Origin");
     }
 
     /** Returns the error response for a forbidden origin, or null if the origin is allowed. */
-    private @Nullable HttpAnswer refusal(HttpRequest request) {
+    private @Nullable HttpRouteResponse refusal(HttpRequest request) {
         String origin = request.header(HttpHeaderNames.ORIGIN);
         if (origin == null || origins.contains(ANY)) {
             return null;
@@ -92,7 +92,7 @@ public record CorsRoute(HttpRoute route, List<String> origins) implements HttpRo
         boolean own = from.endsWith("://" + request.host().toLowerCase(Locale.ROOT));
         return own || origins.contains(from)
                 ? null
-                : HttpAnswer.refusal(
+                : HttpRouteResponse.refusal(
                         HttpResponseStatus.FORBIDDEN,
                         "pages of this origin may not use this address (trestle.web.origins)");
     }
@@ -110,12 +110,12 @@ public record CorsRoute(HttpRoute route, List<String> origins) implements HttpRo
                 socket.maxMessageBytes(),
                 new WebSocket.Opener() {
                     @Override
-                    public @Nullable HttpAnswer refusal(HttpRequest request) {
+                    public @Nullable HttpRouteResponse refusal(HttpRequest request) {
                         return CorsRoute.this.refusal(request);
                     }
 
                     @Override
-                    public @Nullable ChannelHandler open(HttpRequest request, WebSocketLink link) {
+                    public @Nullable ChannelHandler open(HttpRequest request, UpgradedWebSocketConnection link) {
                         return socket.opener().open(request, link);
                     }
                 });

@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
-import org.trestle.net.buffer.SheddingBudget;
+import org.trestle.net.buffer.EvictingMemoryBudget;
 
 /**
  * Serves the requests of one connection in order (RFC 9112 9.3.2). The next request is not read until the socket has
@@ -45,12 +45,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     private final HttpServer server;
     private final HttpPeer peer;
-    private final Deque<IncomingRequest> waiting = new ArrayDeque<>();
+    private final Deque<PartialHttpRequest> waiting = new ArrayDeque<>();
 
-    private @Nullable IncomingRequest incoming;
+    private @Nullable PartialHttpRequest incoming;
     private @Nullable ChannelFuture closing;
     private io.netty.util.concurrent.@Nullable Future<?> deadline;
-    private @Nullable IncomingRequest answering;
+    private @Nullable PartialHttpRequest answering;
 
     /** The request whose body is being streamed to its route, or null. The connection closes after such a request. */
     private @Nullable StreamedRequest streamed;
@@ -62,7 +62,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
      * Counts this connection against the node-wide limit on the number of HTTP connections. If that limit is exceeded,
      * this connection may be chosen to be closed.
      */
-    private final SheddingBudget.Account slot;
+    private final EvictingMemoryBudget.Account slot;
 
     private boolean writing;
     private boolean authorizing;
@@ -120,11 +120,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         long undecoded = undecodedBytes();
         // Estimate how many header fields the decoder holds for the incomplete request. Assume the worst case, which is
         // one field for every four bytes received.
-        long fields = Math.min(undecoded / 4, LimitedHeaders.MAX_FIELDS);
-        long bytes =
-                gate.queuedBytes() + largestUndecoded + 2 * undecoded + fields * IncomingRequest.FIELD_OVERHEAD_BYTES;
+        long fields = Math.min(undecoded / 4, CountLimitedHttpHeaders.MAX_FIELDS);
+        long bytes = gate.queuedBytes()
+                + largestUndecoded
+                + 2 * undecoded
+                + fields * PartialHttpRequest.FIELD_OVERHEAD_BYTES;
         bytes += (incoming == null ? 0 : incoming.bytes()) + (answering == null ? 0 : answering.bytes());
-        for (IncomingRequest request : waiting) {
+        for (PartialHttpRequest request : waiting) {
             bytes += request.bytes();
         }
         return closing == null ? bytes : 0;
@@ -148,7 +150,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
      * as an operator. The callback protects the connection from being closed when the node is short of memory or
      * connections. It also marks the connection as authenticated and the request as an operator's.
      */
-    private Runnable reserve(ChannelHandlerContext context, IncomingRequest request) {
+    private Runnable reserve(ChannelHandlerContext context, PartialHttpRequest request) {
         return () -> onLoop(context, () -> {
             request.ofOperator();
             peer.ticket().authenticated();
@@ -186,7 +188,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     private void receive(ChannelHandlerContext context, HttpObject part) {
         if (part.decoderResult().isFailure()) {
-            refuse(context, IncomingRequest.unreadable(part.decoderResult().cause(), routeOf(part)));
+            refuse(context, PartialHttpRequest.unreadable(part.decoderResult().cause(), routeOf(part)));
             return;
         }
         if (streamed == null && part instanceof io.netty.handler.codec.http.HttpRequest head) {
@@ -196,11 +198,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             streamed.add(piece);
             return;
         }
-        IncomingRequest current = incoming;
+        PartialHttpRequest current = incoming;
         if (current == null || !(part instanceof HttpContent content)) {
             return;
         }
-        HttpAnswer overLimit = current.add(content.content(), server.bodyBudget());
+        HttpRouteResponse overLimit = current.add(content.content(), server.bodyBudget());
         if (overLimit != null) {
             refuse(context, overLimit);
             return;
@@ -215,7 +217,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Stops reading a large body until its route has checked the client's credentials. */
-    private void authorize(ChannelHandlerContext context, IncomingRequest request) {
+    private void authorize(ChannelHandlerContext context, PartialHttpRequest request) {
         if (request.isAuthenticated()) {
             priority(context, Priority.ANONYMOUS);
         }
@@ -250,8 +252,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             priority(context, Priority.UNAUTHENTICATED);
             setTimeout(context, server.limits().request());
         }
-        IncomingRequest started = IncomingRequest.of(head, peer, server::route);
-        HttpAnswer refusal = started.refusal();
+        PartialHttpRequest started = PartialHttpRequest.of(head, peer, server::route);
+        HttpRouteResponse refusal = started.refusal();
         if (refusal == null && !peer.beginRequest(started.peer())) {
             refusal = started.route()
                     .refusal(
@@ -272,7 +274,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void stream(ChannelHandlerContext context, IncomingRequest request) {
+    private void stream(ChannelHandlerContext context, PartialHttpRequest request) {
         if (answering != null || writing) {
             refuse(context, request.route().refusal(HttpResponseStatus.BAD_REQUEST, "an upload must not be pipelined"));
             return;
@@ -291,7 +293,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             refuse(context, refused.response());
             return;
         }
-        server.counters().count(HttpEvent.REQUEST);
+        server.counters().count(HttpMetricEvent.REQUEST);
         peer.ticket().authenticated();
         priority(context, Priority.ACCOUNT);
         onTransferProgress(context);
@@ -310,7 +312,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         if (answering != null || writing || closing != null || context.isRemoved()) {
             return;
         }
-        IncomingRequest first = waiting.poll();
+        PartialHttpRequest first = waiting.poll();
         if (first == null) {
             setTimeout(
                     context,
@@ -330,20 +332,20 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             peer.ticket().authenticated();
             priority(context, Priority.ANONYMOUS);
         }
-        server.counters().count(HttpEvent.REQUEST);
+        server.counters().count(HttpMetricEvent.REQUEST);
         server.answer(first, reserve(context, first))
                 .whenComplete((answer, failed) -> onLoop(context, () -> answered(context, first, answer, failed)));
     }
 
     private void answered(
             ChannelHandlerContext context,
-            IncomingRequest to,
-            @Nullable HttpAnswer answer,
+            PartialHttpRequest to,
+            @Nullable HttpRouteResponse answer,
             @Nullable Throwable failed) {
         answering = null;
         to.release(server.bodyBudget());
         if (answer == null) {
-            server.counters().count(HttpEvent.INTERNAL_ERROR);
+            server.counters().count(HttpMetricEvent.INTERNAL_ERROR);
             LOG.error("HTTP request failed: internal error: {}", to.describe(), failed);
         }
         if (context.isRemoved() || closing != null) {
@@ -393,12 +395,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
      * Sends an error response and closes the connection. The connection cannot be reused, because the server cannot
      * tell where the refused request ends and the next one begins.
      */
-    private void refuse(ChannelHandlerContext context, HttpAnswer errorResponse) {
-        server.counters().count(HttpEvent.REFUSED);
+    private void refuse(ChannelHandlerContext context, HttpRouteResponse errorResponse) {
+        server.counters().count(HttpMetricEvent.REFUSED);
         respondAndClose(context, errorResponse);
     }
 
-    private void respondAndClose(ChannelHandlerContext context, HttpAnswer response) {
+    private void respondAndClose(ChannelHandlerContext context, HttpRouteResponse response) {
         releaseRequests();
         closing = ResponseWriter.write(context, null, response, false, () -> {})
                 .addListener(written -> shutdownOutput(context.channel()));
@@ -433,10 +435,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void upgrade(ChannelHandlerContext context, IncomingRequest first, HttpRoute.WebSocket socket) {
+    private void upgrade(ChannelHandlerContext context, PartialHttpRequest first, HttpRoute.WebSocket socket) {
         first.release(server.bodyBudget());
         HttpRequest request = first.withoutBody(() -> {});
-        HttpAnswer refusal = WebSockets.refusal(request, socket);
+        HttpRouteResponse refusal = WebSockets.refusal(request, socket);
         if (refusal == null) {
             refusal = socket.opener().refusal(request);
         }
@@ -444,18 +446,19 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             refuse(context, refusal);
             return;
         }
-        WebSocketLink link = new WebSocketLink(context.channel(), peer.ticket(), socket.maxMessageBytes());
+        UpgradedWebSocketConnection link =
+                new UpgradedWebSocketConnection(context.channel(), peer.ticket(), socket.maxMessageBytes());
         io.netty.channel.ChannelHandler frames = socket.opener().open(request, link);
         if (frames == null) {
             refuse(
                     context,
-                    HttpAnswer.refusal(
+                    HttpRouteResponse.refusal(
                             HttpResponseStatus.SERVICE_UNAVAILABLE,
                             "this node is not accepting clients; try another node"));
             return;
         }
         cancelDeadline();
-        server.counters().count(HttpEvent.WEB_SOCKET);
+        server.counters().count(HttpMetricEvent.WEB_SOCKET);
         releaseRequests();
         context.pipeline().remove(gate);
         guard.charge(ConnectionBufferLimiter.Output.BEFORE_LOGIN);
@@ -469,14 +472,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void onTimeout(ChannelHandlerContext context) {
-        IncomingRequest current = incoming;
+        PartialHttpRequest current = incoming;
         if (closing == null && streamed != null && !streamed.wantsInput()) {
             onTransferProgress(context); // The server, not the client, is delaying the upload, so restart the timeout.
         } else if (writing) {
-            server.counters().count(HttpEvent.TIMED_OUT);
+            server.counters().count(HttpMetricEvent.TIMED_OUT);
             guard.abort();
         } else if (closing == null && current != null) {
-            server.counters().count(HttpEvent.TIMED_OUT);
+            server.counters().count(HttpMetricEvent.TIMED_OUT);
             refuse(
                     context,
                     current.route()
@@ -515,7 +518,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         if (cause instanceof IOException || cause instanceof DecoderException) {
             LOG.debug("connection lost: client={} why={}", peer.peer(), cause.getMessage());
         } else {
-            server.counters().count(HttpEvent.INTERNAL_ERROR);
+            server.counters().count(HttpMetricEvent.INTERNAL_ERROR);
             LOG.error("closing an HTTP connection: internal error: client={}", peer.peer(), cause);
         }
         context.close();

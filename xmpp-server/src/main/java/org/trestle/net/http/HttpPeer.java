@@ -1,7 +1,7 @@
 package org.trestle.net.http;
 
 import io.netty.handler.codec.http.HttpHeaders;
-import org.trestle.net.Admission;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.peer.ConnectionPeer;
 
 /**
@@ -9,7 +9,8 @@ import org.trestle.net.peer.ConnectionPeer;
  *
  * @param encrypted whether the peer uses TLS
  */
-record HttpPeer(ConnectionPeer peer, boolean encrypted, TrustedProxyPolicy proxies, Admission.Ticket ticket) {
+record HttpPeer(
+        ConnectionPeer peer, boolean encrypted, TrustedProxyPolicy proxies, ListenerConnectionLimiter.Ticket ticket) {
 
     RequestOrigin origin(String host, HttpHeaders headers) {
         return proxies.origin(peer, encrypted, host, headers);

@@ -87,11 +87,11 @@ public record HttpRequest(
      * Returns an error response instead if a proxy has replaced the Host header with an address that the client cannot
      * reach.
      */
-    public HttpAnswer redirectToHttps(String authority) {
+    public HttpRouteResponse redirectToHttps(String authority) {
         return hasUsableHost()
-                ? HttpAnswer.refusal(HttpResponseStatus.PERMANENT_REDIRECT, "HTTPS is required")
+                ? HttpRouteResponse.refusal(HttpResponseStatus.PERMANENT_REDIRECT, "HTTPS is required")
                         .with(HttpHeaderNames.LOCATION, "https://" + authority + target)
-                : HttpAnswer.refusal(
+                : HttpRouteResponse.refusal(
                         HttpResponseStatus.FORBIDDEN,
                         "HTTPS is required; a redirect is not possible, because the proxy does not forward the Host header");
     }

@@ -42,7 +42,7 @@ public interface HttpRoute {
      * @param head the request without its body
      * @return the refusal, or an empty result if the body may be read
      */
-    default CompletionStage<Optional<HttpAnswer>> authorizeBody(HttpRequest head) {
+    default CompletionStage<Optional<HttpRouteResponse>> authorizeBody(HttpRequest head) {
         return CompletableFuture.completedFuture(Optional.empty());
     }
 
@@ -66,27 +66,27 @@ public interface HttpRoute {
     final class RefusedException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        private final transient HttpAnswer response;
+        private final transient HttpRouteResponse response;
 
-        public RefusedException(HttpAnswer response) {
+        public RefusedException(HttpRouteResponse response) {
             super(response.status().toString(), null, false, false);
             this.response = response;
         }
 
-        public HttpAnswer response() {
+        public HttpRouteResponse response() {
             return response;
         }
     }
 
     /** Returns the response, which may complete later. If the stage fails, the connection is closed. */
-    CompletionStage<HttpAnswer> answer(HttpRequest request);
+    CompletionStage<HttpRouteResponse> answer(HttpRequest request);
 
     /**
      * The WebSocket support of a route (RFC 6455).
      *
      * @param subprotocol the subprotocol that the client must offer
      * @param maxUnauthenticatedBytes the maximum message size before authentication, in bytes
-     * @param maxMessageBytes the maximum message size after {@link WebSocketLink#authenticated}, in bytes
+     * @param maxMessageBytes the maximum message size after {@link UpgradedWebSocketConnection#authenticated}, in bytes
      * @param opener creates the message handler, which receives the raw bytes and must validate their encoding
      */
     record WebSocket(String subprotocol, int maxUnauthenticatedBytes, int maxMessageBytes, Opener opener) {
@@ -97,12 +97,12 @@ public interface HttpRoute {
          */
         public interface Opener {
             /** Returns the error response if this client is refused, or null if it is accepted. */
-            default @Nullable HttpAnswer refusal(HttpRequest request) {
+            default @Nullable HttpRouteResponse refusal(HttpRequest request) {
                 return null;
             }
 
             @Nullable
-            ChannelHandler open(HttpRequest request, WebSocketLink link);
+            ChannelHandler open(HttpRequest request, UpgradedWebSocketConnection link);
         }
     }
 
@@ -118,12 +118,12 @@ public interface HttpRoute {
      * Creates the response for an error that the HTTP server detects before it calls this route, such as an oversized
      * body. A route overrides this to use its own error format.
      */
-    default HttpAnswer refusal(HttpResponseStatus status, String reason) {
-        return HttpAnswer.refusal(status, reason);
+    default HttpRouteResponse refusal(HttpResponseStatus status, String reason) {
+        return HttpRouteResponse.refusal(status, reason);
     }
 
     /** Returns a completed stage with this response. */
-    static CompletionStage<HttpAnswer> now(HttpAnswer answer) {
+    static CompletionStage<HttpRouteResponse> now(HttpRouteResponse answer) {
         return CompletableFuture.completedFuture(answer);
     }
 }

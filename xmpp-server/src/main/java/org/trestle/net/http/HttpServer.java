@@ -18,14 +18,14 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.Admission;
-import org.trestle.net.EventCounters;
+import org.trestle.net.EnumMetricCounters;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
-import org.trestle.net.port.PortService;
+import org.trestle.net.port.SharedPortProtocol;
 
 /** Serves HTTP on any number of ports, with one set of routes and limits. Thread-safe. */
-public final class HttpServer implements PortService {
+public final class HttpServer implements SharedPortProtocol {
     /** The ALPN protocol name (RFC 7301 6). */
     public static final String ALPN = "http/1.1";
 
@@ -36,16 +36,18 @@ public final class HttpServer implements PortService {
         }
 
         @Override
-        public CompletionStage<HttpAnswer> answer(HttpRequest request) {
-            return HttpRoute.now(HttpAnswer.refusal(HttpResponseStatus.NOT_FOUND, "there is nothing at this address"));
+        public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
+            return HttpRoute.now(
+                    HttpRouteResponse.refusal(HttpResponseStatus.NOT_FOUND, "there is nothing at this address"));
         }
     };
 
     private volatile Consumer<HttpRequest> observer = request -> {};
     private final Settings settings;
-    private final EventCounters<HttpEvent> counters = new EventCounters<>(HttpEvent.class);
-    private final EventCounters<Admission.Event> arrivals = new EventCounters<>(Admission.Event.class);
-    private final Admission admission;
+    private final EnumMetricCounters<HttpMetricEvent> counters = new EnumMetricCounters<>(HttpMetricEvent.class);
+    private final EnumMetricCounters<ListenerConnectionLimiter.Event> arrivals =
+            new EnumMetricCounters<>(ListenerConnectionLimiter.Event.class);
+    private final ListenerConnectionLimiter admission;
     private final BodyMemoryBudget bodyBudget;
     private final AtomicInteger unanswered = new AtomicInteger();
     private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
@@ -75,8 +77,8 @@ public final class HttpServer implements PortService {
     public HttpServer(Settings settings) {
         this.settings = settings;
         this.bodyBudget = new BodyMemoryBudget(settings.limits().contents());
-        this.admission =
-                new Admission(settings.limits().connections(), settings.limits().unauthenticatedPerAddress(), arrivals);
+        this.admission = new ListenerConnectionLimiter(
+                settings.limits().connections(), settings.limits().unauthenticatedPerAddress(), arrivals);
     }
 
     @Override
@@ -122,7 +124,7 @@ public final class HttpServer implements PortService {
             return null;
         }
         ConnectionPeer peer = caller.peer();
-        Admission.Ticket ticket = settings.proxies().isProxy(peer)
+        ListenerConnectionLimiter.Ticket ticket = settings.proxies().isProxy(peer)
                 ? admission.admitProxy(peer, channel::close)
                 : admission.admit(peer, channel::close);
         if (ticket == null) {
@@ -140,8 +142,8 @@ public final class HttpServer implements PortService {
                 .addLast(
                         connection.gate(),
                         new HttpServerCodec(new HttpDecoderConfig()
-                                .setHeadersFactory(LimitedHeaders.FACTORY)
-                                .setTrailersFactory(LimitedHeaders.FACTORY)
+                                .setHeadersFactory(CountLimitedHttpHeaders.FACTORY)
+                                .setTrailersFactory(CountLimitedHttpHeaders.FACTORY)
                                 .setMaxInitialLineLength(settings.limits().line())
                                 .setMaxHeaderSize(settings.limits().head())),
                         new ResponseCompressor(),
@@ -173,9 +175,9 @@ public final class HttpServer implements PortService {
     }
 
     /** Calls the route. An exception from the route is returned as a failed stage. */
-    CompletionStage<HttpAnswer> answer(IncomingRequest incoming, Runnable reserve) {
+    CompletionStage<HttpRouteResponse> answer(PartialHttpRequest incoming, Runnable reserve) {
         unanswered.incrementAndGet();
-        CompletionStage<HttpAnswer> answer;
+        CompletionStage<HttpRouteResponse> answer;
         try {
             HttpRequest request = incoming.takeRequest(reserve);
             observer.accept(request);
@@ -192,12 +194,12 @@ public final class HttpServer implements PortService {
     }
 
     /** Returns the counters for HTTP events. */
-    public EventCounters<HttpEvent> counters() {
+    public EnumMetricCounters<HttpMetricEvent> counters() {
         return counters;
     }
 
     /** Returns the admission counters. */
-    public EventCounters<Admission.Event> arrivals() {
+    public EnumMetricCounters<ListenerConnectionLimiter.Event> arrivals() {
         return arrivals;
     }
 

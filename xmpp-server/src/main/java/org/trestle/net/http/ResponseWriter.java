@@ -33,8 +33,8 @@ final class ResponseWriter {
      */
     static ChannelFuture write(
             ChannelHandlerContext context,
-            @Nullable IncomingRequest to,
-            HttpAnswer answer,
+            @Nullable PartialHttpRequest to,
+            HttpRouteResponse answer,
             boolean keepAlive,
             Runnable onProgress) {
         boolean headOnly = to != null && to.method().equals(HttpMethod.HEAD);

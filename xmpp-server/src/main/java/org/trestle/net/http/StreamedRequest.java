@@ -18,7 +18,7 @@ final class StreamedRequest {
     private final BodySink sink;
     private final Executor loop;
     private final Runnable onProgress;
-    private final Consumer<HttpAnswer> onResponse;
+    private final Consumer<HttpRouteResponse> onResponse;
     private final ByteArrayOutputStream buffered = new ByteArrayOutputStream(0);
     private boolean busy;
     private boolean complete;
@@ -28,7 +28,7 @@ final class StreamedRequest {
      * @param onProgress runs when the sink has consumed a piece and more input is wanted
      * @param onResponse receives the response, unless the request is abandoned first
      */
-    StreamedRequest(BodySink sink, Executor loop, Runnable onProgress, Consumer<HttpAnswer> onResponse) {
+    StreamedRequest(BodySink sink, Executor loop, Runnable onProgress, Consumer<HttpRouteResponse> onResponse) {
         this.sink = sink;
         this.loop = loop;
         this.onProgress = onProgress;
@@ -86,7 +86,7 @@ final class StreamedRequest {
                 loop);
     }
 
-    private void respond(HttpAnswer response) {
+    private void respond(HttpRouteResponse response) {
         close();
         onResponse.accept(response);
     }

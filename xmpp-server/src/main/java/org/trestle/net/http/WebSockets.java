@@ -22,18 +22,19 @@ final class WebSockets {
     private WebSockets() {}
 
     /** Returns the error response if the upgrade request is invalid, and null otherwise. */
-    static @Nullable HttpAnswer refusal(HttpRequest request, HttpRoute.WebSocket socket) {
+    static @Nullable HttpRouteResponse refusal(HttpRequest request, HttpRoute.WebSocket socket) {
         if (!request.method().equals("GET")
                 || !"websocket".equalsIgnoreCase(request.header(HttpHeaderNames.UPGRADE))
                 || !request.headers().containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.UPGRADE, true)
                 || request.header(HttpHeaderNames.SEC_WEBSOCKET_KEY) == null) {
-            return HttpAnswer.refusal(
+            return HttpRouteResponse.refusal(
                     HttpResponseStatus.BAD_REQUEST,
                     "a WebSocket handshake must be a GET with the headers Upgrade: websocket, Connection: Upgrade"
                             + " and Sec-WebSocket-Key (RFC 6455)");
         }
         if (!VERSION.equals(request.header(HttpHeaderNames.SEC_WEBSOCKET_VERSION))) {
-            return HttpAnswer.refusal(HttpResponseStatus.UPGRADE_REQUIRED, "only WebSocket version 13 is supported")
+            return HttpRouteResponse.refusal(
+                            HttpResponseStatus.UPGRADE_REQUIRED, "only WebSocket version 13 is supported")
                     .with(HttpHeaderNames.SEC_WEBSOCKET_VERSION, VERSION);
         }
         String offered = String.join(",", request.headers().getAll(HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL));
@@ -41,7 +42,7 @@ final class WebSockets {
                 .anyMatch(protocol -> protocol.trim().equals(socket.subprotocol()));
         return offersSubprotocol
                 ? null
-                : HttpAnswer.refusal(
+                : HttpRouteResponse.refusal(
                         HttpResponseStatus.BAD_REQUEST,
                         "only the subprotocol \"" + socket.subprotocol()
                                 + "\" is supported (header Sec-WebSocket-Protocol)");
@@ -54,7 +55,7 @@ final class WebSockets {
     static void open(
             ChannelHandlerContext context,
             HttpConnection http,
-            IncomingRequest opening,
+            PartialHttpRequest opening,
             HttpRoute.WebSocket socket,
             ChannelHandler frames) {
         ChannelPipeline pipeline = context.pipeline();
@@ -68,7 +69,7 @@ final class WebSockets {
             pipeline.remove(HttpContentCompressor.class);
         }
         new WebSocketServerHandshaker13(
-                        "", socket.subprotocol(), WebSocketLink.limits(socket.maxUnauthenticatedBytes()))
+                        "", socket.subprotocol(), UpgradedWebSocketConnection.limits(socket.maxUnauthenticatedBytes()))
                 .handshake(context.channel(), request, null, context.newPromise());
         request.release();
         ConnectionBufferLimiter guard = ConnectionBufferLimiter.of(context.channel());

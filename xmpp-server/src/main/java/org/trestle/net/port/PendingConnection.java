@@ -7,8 +7,8 @@ import io.netty.util.concurrent.Future;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.Admission;
-import org.trestle.net.admission.Handshake;
+import org.trestle.net.ListenerConnectionLimiter;
+import org.trestle.net.admission.LoginHandshakePermit;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.port.PortCounters.End;
 
@@ -17,13 +17,13 @@ final class PendingConnection {
     private final Channel channel;
     private final SharedPort.State portState;
     private final Future<?> deadline;
-    private Admission.Ticket ticket;
+    private ListenerConnectionLimiter.Ticket ticket;
     private ConnectionPeer peer;
     private boolean awaitsHeader;
     private boolean ended;
 
     private PendingConnection(
-            Channel channel, SharedPort.State portState, Admission.Ticket ticket, ConnectionPeer peer) {
+            Channel channel, SharedPort.State portState, ListenerConnectionLimiter.Ticket ticket, ConnectionPeer peer) {
         this.channel = channel;
         this.portState = portState;
         this.ticket = ticket;
@@ -36,7 +36,7 @@ final class PendingConnection {
 
     /** Admits a connection. Closes it and returns null if a limit is reached. */
     static @Nullable PendingConnection of(Channel channel, ConnectionPeer peer, SharedPort.State portState) {
-        Admission.Ticket ticket = portState.proxies().isProxy(peer)
+        ListenerConnectionLimiter.Ticket ticket = portState.proxies().isProxy(peer)
                 ? portState.admission().admitProxy(peer, channel::close)
                 : portState.admission().admit(peer, channel::close);
         if (ticket == null) {
@@ -78,7 +78,7 @@ final class PendingConnection {
             return true;
         }
         ticket.release();
-        Admission.Ticket now = portState.admission().admit(client, channel::close);
+        ListenerConnectionLimiter.Ticket now = portState.admission().admit(client, channel::close);
         if (now == null) {
             channel.close();
             return false;
@@ -93,7 +93,7 @@ final class PendingConnection {
      * the connection's event loop, with false if the handshake is refused.
      */
     CompletionStage<Boolean> admitTls() {
-        Handshake handshake = portState.limits().gate().begin(peer, channel.eventLoop(), false);
+        LoginHandshakePermit handshake = portState.limits().gate().begin(peer, channel.eventLoop(), false);
         handshake.attachTo(channel);
         ticket.progress();
         return handshake.admitted().whenComplete((granted, failure) -> ticket.progress());

@@ -17,7 +17,7 @@ public final class PortCounters {
     enum End {
         /** The first bytes match no known protocol. */
         UNKNOWN,
-        /** The connection's protocol could not be detected within the {@link DetectionLimits#decision()} timeout. */
+        /** The connection's protocol could not be detected within the {@link ProtocolDetectionLimits#decision()} timeout. */
         TOO_SLOW,
         /** The client offers only unsupported ALPN protocols (RFC 7301 3.2). */
         NO_PROTOCOL,
@@ -37,8 +37,8 @@ public final class PortCounters {
 
     private final Map<String, LongAdder> counts = new LinkedHashMap<>();
 
-    PortCounters(List<PortService> services) {
-        for (PortService service : services) {
+    PortCounters(List<SharedPortProtocol> services) {
+        for (SharedPortProtocol service : services) {
             counts.put(service.name(), new LongAdder());
             counts.put(service.unavailableTag(), new LongAdder());
         }

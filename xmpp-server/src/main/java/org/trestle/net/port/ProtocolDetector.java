@@ -61,8 +61,8 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             hello(ctx, in);
             return;
         }
-        PortServices services = connection.portState().services();
-        PortService service = in.isReadable() ? services.forFirstBytes(in) : null;
+        SharedPortProtocolSelector services = connection.portState().services();
+        SharedPortProtocol service = in.isReadable() ? services.forFirstBytes(in) : null;
         if (service != null) {
             handOver(ctx, service);
         } else if (!services.undecided(in)) {
@@ -90,7 +90,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             return;
         }
         SharedPort.State portState = connection.portState();
-        PortService service = portState
+        SharedPortProtocol service = portState
                 .services()
                 .choose(hello, connection.peer().server().getAddress().getHostAddress());
         if (service == null) {
@@ -117,7 +117,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                 });
     }
 
-    private void startTls(ChannelHandlerContext ctx, PortService service) {
+    private void startTls(ChannelHandlerContext ctx, SharedPortProtocol service) {
         SharedPort.State portState = connection.portState();
         SslHandler handler = service.tls().newHandler(ctx.alloc());
         handler.setHandshakeTimeout(portState.limits().decision().toMillis(), TimeUnit.MILLISECONDS);
@@ -141,7 +141,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     private void negotiated(ChannelHandlerContext ctx) {
         SslHandler tls = ctx.pipeline().get(SslHandler.class);
-        PortService service =
+        SharedPortProtocol service =
                 connection.portState().services().forProtocol(tls == null ? null : tls.applicationProtocol());
         if (service != null) {
             handOver(ctx, service);
@@ -152,7 +152,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
      * Passes the connection to a service. Reading is suspended until the service is ready, so little input is buffered
      * here.
      */
-    private void handOver(ChannelHandlerContext ctx, PortService service) {
+    private void handOver(ChannelHandlerContext ctx, SharedPortProtocol service) {
         phase = Phase.HANDING_OVER;
         Channel channel = ctx.channel();
         channel.config().setAutoRead(false);
@@ -160,7 +160,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             channel.pipeline().remove(ConnectionBufferLimiter.class);
         }
         CompletionStage<Void> takeover =
-                service.takeOver(channel, new PortService.Caller(encrypted, connection.peer()));
+                service.takeOver(channel, new SharedPortProtocol.Caller(encrypted, connection.peer()));
         if (takeover == null) {
             phase = Phase.OVER;
             connection.end(service.unavailableTag(), Unpooled.EMPTY_BUFFER);

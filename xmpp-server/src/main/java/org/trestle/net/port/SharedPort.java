@@ -16,11 +16,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.AcceptFailureBackoff;
-import org.trestle.net.Admission;
-import org.trestle.net.EventCounters;
+import org.trestle.net.EnumMetricCounters;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.NettyTransportSelector;
-import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
 
@@ -40,23 +40,27 @@ public final class SharedPort {
      * @param buffers the memory limits for the buffers of the port's connections
      */
     public record Settings(
-            List<PortService> services,
+            List<SharedPortProtocol> services,
             String option,
             ProxyProtocol proxies,
-            DetectionLimits limits,
-            BufferBudgets buffers) {
-        public Settings(List<PortService> services, String option, ProxyProtocol proxies, DetectionLimits limits) {
-            this(services, option, proxies, limits, BufferBudgets.standalone());
+            ProtocolDetectionLimits limits,
+            ConnectionResourceBudgets buffers) {
+        public Settings(
+                List<SharedPortProtocol> services,
+                String option,
+                ProxyProtocol proxies,
+                ProtocolDetectionLimits limits) {
+            this(services, option, proxies, limits, ConnectionResourceBudgets.standalone());
         }
     }
 
     /** The state that all connections of the port share. */
     record State(
-            PortServices services,
+            SharedPortProtocolSelector services,
             ProxyProtocol proxies,
-            DetectionLimits limits,
-            Admission admission,
-            EventCounters<Admission.Event> arrivals,
+            ProtocolDetectionLimits limits,
+            ListenerConnectionLimiter admission,
+            EnumMetricCounters<ListenerConnectionLimiter.Event> arrivals,
             PortCounters counters) {}
 
     private SharedPort(@Nullable Channel socket, Initializer initializer) {
@@ -119,17 +123,19 @@ public final class SharedPort {
     private static final class Initializer extends ChannelInitializer<Channel> {
         private final State portState;
         private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
-        private final BufferBudgets buffers;
+        private final ConnectionResourceBudgets buffers;
 
         Initializer(Settings settings) {
-            EventCounters<Admission.Event> arrivals = new EventCounters<>(Admission.Event.class);
-            DetectionLimits limits = settings.limits();
+            EnumMetricCounters<ListenerConnectionLimiter.Event> arrivals =
+                    new EnumMetricCounters<>(ListenerConnectionLimiter.Event.class);
+            ProtocolDetectionLimits limits = settings.limits();
             this.buffers = settings.buffers();
             this.portState = new State(
-                    new PortServices(settings.services()),
+                    new SharedPortProtocolSelector(settings.services()),
                     settings.proxies(),
                     limits,
-                    new Admission(limits.undecided(), limits.undecidedPerAddress(), arrivals, limits.gate()),
+                    new ListenerConnectionLimiter(
+                            limits.undecided(), limits.undecidedPerAddress(), arrivals, limits.gate()),
                     arrivals,
                     new PortCounters(settings.services()));
         }
@@ -176,7 +182,7 @@ public final class SharedPort {
     }
 
     /** Returns the counters for connections that were accepted, refused, or closed to make room for a new one. */
-    public EventCounters<Admission.Event> arrivals() {
+    public EnumMetricCounters<ListenerConnectionLimiter.Event> arrivals() {
         return portState.arrivals();
     }
 

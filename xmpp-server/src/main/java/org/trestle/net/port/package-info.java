@@ -1,6 +1,6 @@
 /**
  * A TCP port that several services share, such as 443. It selects the service from a connection's first bytes and from
- * the TLS negotiation, and hands the connection over. To add a service, add a {@link org.trestle.net.port.PortService}
+ * the TLS negotiation, and hands the connection over. To add a service, add a {@link org.trestle.net.port.SharedPortProtocol}
  * to the list.
  */
 @NullMarked

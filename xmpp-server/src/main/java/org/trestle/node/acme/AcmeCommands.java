@@ -1,17 +1,17 @@
 package org.trestle.node.acme;
 
 import java.util.List;
-import org.trestle.node.acme.AcmeControl.AcmeStatus;
-import org.trestle.node.console.Capability;
+import org.trestle.node.acme.AcmeAdminOperations.AcmeStatus;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.shell.ConsoleException;
 
 /** The {@code pki acme} commands. */
-public final class AcmeCommands implements Capability {
+public final class AcmeCommands implements Subsystem {
     private static final OutputFields<AcmeStatus> STATUS = OutputFields.<AcmeStatus>of()
             .with("Enabled", "enabled", OutputSchema.FLAG, AcmeStatus::enabled)
             .with("Directory", "directory", OutputSchema.TEXT, AcmeStatus::directory)
@@ -22,9 +22,9 @@ public final class AcmeCommands implements Capability {
             .with("Suggested by the CA", "renewalSuggested", OutputSchema.FLAG, AcmeStatus::suggested)
             .optional("Problem", "problem", OutputSchema.TEXT, AcmeStatus::problem);
 
-    private final AcmeControl acme;
+    private final AcmeAdminOperations acme;
 
-    public AcmeCommands(AcmeControl acme) {
+    public AcmeCommands(AcmeAdminOperations acme) {
         this.acme = acme;
     }
 

@@ -7,7 +7,8 @@ import org.trestle.node.pki.NodeCertificates;
 import org.trestle.node.pki.PkiException;
 
 /** Provides the cluster's ACME certificate to the node's ports, if ACME is enabled. */
-public record AcmeIssuer(AcmeConfig config, AcmeStore store, AcmeNames names) implements NodeCertificates.Issuer {
+public record AcmeIssuer(AcmeConfig config, AcmeStore store, AcmeDnsNameSelector names)
+        implements NodeCertificates.Issuer {
     @Override
     public @Nullable ServerIdentity issued(Instant now) throws PkiException {
         return config.enabled() ? store.identity(now) : null;

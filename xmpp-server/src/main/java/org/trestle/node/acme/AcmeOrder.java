@@ -39,10 +39,10 @@ import org.trestle.node.acme.AcmeStore.FinalizedOrder;
 import org.trestle.node.console.Await;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.Certificates;
-import org.trestle.node.pki.IdentityFiles;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.PkiFile;
+import org.trestle.node.pki.TlsIdentityFileReader;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -338,8 +338,8 @@ final class AcmeOrder {
         byte[] chainPem = PemText.write(chain.toArray());
         Instant now = dependencies.clock().get();
         try {
-            ServerIdentity issued =
-                    IdentityFiles.read(new PkiFile("acme.key", keyPem), new PkiFile("acme.crt", chainPem), null, now);
+            ServerIdentity issued = TlsIdentityFileReader.read(
+                    new PkiFile("acme.key", keyPem), new PkiFile("acme.crt", chainPem), null, now);
             List<String> objections =
                     dependencies.preflight().objections(issued, order.names().get(0), now);
             if (!objections.isEmpty()) {

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.node.acme.AcmeStore.Issued;
 import org.trestle.node.acme.AcmeStore.OrderStatus;
@@ -37,7 +37,7 @@ import org.trestle.node.shell.ConsoleException;
  * the CA's rate limits are not exhausted. The first node to record its order in the replicated state performs it, and
  * the others wait.
  */
-public final class AcmeRenewer implements AcmeControl, AutoCloseable {
+public final class AcmeRenewer implements AcmeAdminOperations, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(AcmeRenewer.class);
 
     /** The interval between checks, which bounds how long a new domain waits for its order. */
@@ -60,7 +60,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
     private static final String SEE_STATUS = "\"pki acme status\" shows its result";
 
     private final Dependencies dependencies;
-    private final TaskMonitor monitor;
+    private final BackgroundTaskHealth monitor;
     private final AcmeOrder order;
     private final RenewalSchedule schedule;
     private final OrderPlanner planner;
@@ -70,7 +70,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
         newThread.setDaemon(true);
         return newThread;
     });
-    private @Nullable Subscription issued;
+    private @Nullable ListenerRegistration issued;
 
     /** The earliest time of the next check after a local failure, so that the CA is not contacted again immediately. */
     private Instant nextCheck = Instant.EPOCH;
@@ -98,7 +98,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
     public record Dependencies(
             AcmeConfig config,
             Cluster cluster,
-            AcmeNames names,
+            AcmeDnsNameSelector names,
             AcmeStore rows,
             AcmeChallengeStore challenges,
             CertificateValidator preflight,
@@ -108,7 +108,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
             Supplier<Instant> clock) {}
 
     public AcmeRenewer(Dependencies dependencies, MeterRegistry registry) {
-        this.monitor = new TaskMonitor("acme", registry);
+        this.monitor = new BackgroundTaskHealth("acme", registry);
         this.dependencies = dependencies;
         this.schedule = new RenewalSchedule(dependencies.config(), dependencies.rows());
         this.planner = new OrderPlanner(dependencies.config(), dependencies.names(), schedule);

@@ -17,15 +17,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.SubjectAltNames;
-import org.trestle.node.pki.IdentityFiles;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.PkiFile;
+import org.trestle.node.pki.TlsIdentityFileReader;
 
 /** Stores the ACME account, the certificate and the status of the last order in the replicated state. Thread-safe. */
 public final class AcmeStore {
@@ -107,7 +107,7 @@ public final class AcmeStore {
         }
 
         ServerIdentity identity(Instant now) throws PkiException {
-            return IdentityFiles.read(new PkiFile("acme.key", key), new PkiFile("acme.crt", chain), null, now);
+            return TlsIdentityFileReader.read(new PkiFile("acme.key", key), new PkiFile("acme.crt", chain), null, now);
         }
     }
 
@@ -142,7 +142,7 @@ public final class AcmeStore {
      * Calls {@code changed} whenever a new certificate is stored. It runs on the state machine thread and must not
      * block.
      */
-    Subscription watch(Runnable changed) {
+    ListenerRegistration watch(Runnable changed) {
         BiConsumer<@Nullable Row, @Nullable Row> listener = (before, after) -> {
             if (after != null && after.key().equals(CERTIFICATE)) {
                 changed.run();

@@ -2,9 +2,9 @@ package org.trestle.node.acme;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.CompletionStage;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 
 /** Answers HTTP-01 challenges (RFC 8555 8.3), which arrive over plain HTTP. */
 public final class HttpChallengeRoute implements HttpRoute {
@@ -27,12 +27,12 @@ public final class HttpChallengeRoute implements HttpRoute {
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         String authorization = challenges.authorization(request.path().substring(PATH.length()));
         return HttpRoute.now(
                 authorization == null
-                        ? HttpAnswer.refusal(
+                        ? HttpRouteResponse.refusal(
                                 HttpResponseStatus.NOT_FOUND, "there is no pending challenge with this token")
-                        : HttpAnswer.of(HttpResponseStatus.OK, "application/octet-stream", authorization));
+                        : HttpRouteResponse.of(HttpResponseStatus.OK, "application/octet-stream", authorization));
     }
 }

@@ -13,14 +13,14 @@ import org.trestle.node.acme.OrderPlan.Reason;
 /** Decides whether the cluster needs a new certificate. Only the ACME thread calls {@link #plan}. */
 final class OrderPlanner {
     private final AcmeConfig config;
-    private final AcmeNames names;
+    private final AcmeDnsNameSelector names;
     private final RenewalSchedule schedule;
 
     private boolean started;
     private @Nullable X509Certificate certificateAtStart;
     private volatile boolean outdated;
 
-    OrderPlanner(AcmeConfig config, AcmeNames names, RenewalSchedule schedule) {
+    OrderPlanner(AcmeConfig config, AcmeDnsNameSelector names, RenewalSchedule schedule) {
         this.config = config;
         this.names = names;
         this.schedule = schedule;

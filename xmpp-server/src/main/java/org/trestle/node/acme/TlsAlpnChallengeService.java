@@ -9,13 +9,13 @@ import java.util.concurrent.CompletionStage;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.ServerTls;
-import org.trestle.net.port.PortService;
+import org.trestle.net.port.SharedPortProtocol;
 
 /**
  * Answers TLS-ALPN-01 challenges (RFC 8737) on the shared port. It presents the validation certificate and closes the
  * connection after the handshake.
  */
-public final class TlsAlpnChallengeService implements PortService {
+public final class TlsAlpnChallengeService implements SharedPortProtocol {
     private static final String ALPN = "acme-tls/1";
 
     private final AcmeChallengeStore challenges;

@@ -5,7 +5,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.StateUsage;
+import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.cluster.state.StateHeapEstimator;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
@@ -71,7 +71,7 @@ record BackupCheckResult(BackupSummary summary, long heap) {
     private String result() {
         return fits()
                 ? "intact; this node can load it"
-                : "intact, but it needs " + StateUsage.mebibytes(summary.memory())
+                : "intact, but it needs " + ReplicatedStateMemoryUsage.mebibytes(summary.memory())
                         + " of memory, which exceeds this node's limit; start the node with TRESTLE_JAVA_OPTS=-Xmx"
                         + (StateHeapEstimator.heapFor(summary.memory()) >> 20) + "m or more";
     }

@@ -8,20 +8,20 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.CommandFileResult;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.FileResult;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.shell.AtomicFileOutputStream;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.turn.TurnControl;
-import org.trestle.node.xmpp.XmppControl;
+import org.trestle.node.turn.TurnAdminOperations;
+import org.trestle.node.xmpp.XmppAdminOperations;
 
 /** The {@code backup} commands, which save the whole cluster in one encrypted file and restore it. */
-public final class BackupCommands implements Capability {
+public final class BackupCommands implements Subsystem {
     static final String FORCE = "--force";
 
     /** The minimum passphrase length. An attacker who obtains the file can guess without a rate limit. */
@@ -39,9 +39,9 @@ public final class BackupCommands implements Capability {
             Cluster cluster,
             Membership membership,
             BackupCreator snapshots,
-            NodeFiles own,
-            XmppControl xmpp,
-            TurnControl turn,
+            NodeSettingsAndKeyFiles own,
+            XmppAdminOperations xmpp,
+            TurnAdminOperations turn,
             LocalNodeSettingsManager changes,
             Predicate<String> guests) {}
 
@@ -65,14 +65,14 @@ public final class BackupCommands implements Capability {
                         "backup snapshot",
                         "<name> [--password-file FILE] [--force]",
                         "writes a backup of the whole cluster to the encrypted file <name>.bak",
-                        FileResult.FIELDS,
+                        CommandFileResult.FIELDS,
                         BackupCommands::snapshot),
                 checkDefinition(),
                 CommandDefinition.change(
                         "backup rollback",
                         "<backup-file> [--password-file FILE] [--force]",
                         "rolls the running cluster back to a backup; without --force it only shows what would change",
-                        FileResult.FIELDS,
+                        CommandFileResult.FIELDS,
                         BackupCommands::rollback),
                 CommandDefinition.change(
                         "backup restore",
@@ -82,12 +82,12 @@ public final class BackupCommands implements Capability {
                         BackupCommands::restore));
     }
 
-    private FileResult rollback(Request request) throws ConsoleException, IOException {
+    private CommandFileResult rollback(ConsoleRequest request) throws ConsoleException, IOException {
         return new RollbackProcedure(dependencies.cluster(), dependencies.snapshots(), dependencies.guests())
                 .run(request);
     }
 
-    private RestoreResult restore(Request request) throws ConsoleException, IOException {
+    private RestoreResult restore(ConsoleRequest request) throws ConsoleException, IOException {
         return new RestoreProcedure(
                         dependencies.cluster(),
                         dependencies.membership(),
@@ -120,12 +120,12 @@ public final class BackupCommands implements Capability {
                 (commands, request) -> checkFile(request));
     }
 
-    private static BackupCheckResult checkFile(Request request) throws ConsoleException, IOException {
+    private static BackupCheckResult checkFile(ConsoleRequest request) throws ConsoleException, IOException {
         return new BackupCheckResult(
                 BackupFile.open(request).summary(), Runtime.getRuntime().maxMemory());
     }
 
-    private FileResult snapshot(Request request) throws ConsoleException, IOException {
+    private CommandFileResult snapshot(ConsoleRequest request) throws ConsoleException, IOException {
         String name = request.argument(0);
         AtomicFileOutputStream file = request.terminal()
                 .create(name.endsWith(BackupFile.EXTENSION) ? name : name + BackupFile.EXTENSION, request.has(FORCE));
@@ -144,7 +144,7 @@ public final class BackupCommands implements Capability {
         BackupManifest contents = summary.contents();
         int nodes = contents.members().size();
         List<String> lines = new ArrayList<>();
-        lines.add(FileResult.name(place) + " contains the whole cluster: "
+        lines.add(CommandFileResult.name(place) + " contains the whole cluster: "
                 + (nodes == 1 ? "one node" : nodes + " nodes") + ", " + summary.describe());
         contents.members().stream()
                 .filter(member -> member.files() == null)
@@ -155,6 +155,6 @@ public final class BackupCommands implements Capability {
         }
         lines.add("the file cannot be opened without the passphrase, so store that separately; verify "
                 + "the file with \"backup check\"");
-        return new FileResult(lines, place);
+        return new CommandFileResult(lines, place);
     }
 }

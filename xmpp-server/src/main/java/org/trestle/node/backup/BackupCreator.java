@@ -53,7 +53,7 @@ public final class BackupCreator {
     public BackupCreator(
             Cluster cluster,
             ClusterQuery query,
-            NodeFiles files,
+            NodeSettingsAndKeyFiles files,
             Supplier<LocalNodeSettings> state,
             Executor executor,
             InstantSource clock) {
@@ -67,7 +67,7 @@ public final class BackupCreator {
                         : CompletableFuture.supplyAsync(() -> rows(files, state.get()), executor));
     }
 
-    private static List<List<String>> rows(NodeFiles files, LocalNodeSettings state) {
+    private static List<List<String>> rows(NodeSettingsAndKeyFiles files, LocalNodeSettings state) {
         try {
             List<List<String>> rows = new ArrayList<>();
             files.readAll(state)
@@ -111,7 +111,7 @@ public final class BackupCreator {
         TablesSnapshot tables = cluster.tables().image();
         BackupManifest contents = new BackupManifest(
                 clock.instant(),
-                BackupVersions.CURRENT,
+                BackupVersionCheck.CURRENT,
                 tables.index(),
                 caution(),
                 cluster.status().clustered(),

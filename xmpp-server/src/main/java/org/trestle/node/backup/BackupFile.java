@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.security.SecureRandom;
 import java.util.Arrays;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Terminal;
 import org.trestle.node.shell.UnusableFileException;
@@ -20,13 +20,14 @@ final class BackupFile {
     /** The file name extension of backups. */
     static final String EXTENSION = ".bak";
 
-    private final Request request;
+    private final ConsoleRequest request;
     private final String name;
     private final BackupCipher cipher;
     private final String passphrase;
     private final BackupSummary summary;
 
-    private BackupFile(Request request, String name, BackupCipher cipher, String passphrase, BackupSummary summary) {
+    private BackupFile(
+            ConsoleRequest request, String name, BackupCipher cipher, String passphrase, BackupSummary summary) {
         this.request = request;
         this.name = name;
         this.cipher = cipher;
@@ -41,13 +42,13 @@ final class BackupFile {
     }
 
     /** Asks for the passphrase and verifies the file that the first argument names. */
-    static BackupFile open(Request request) throws ConsoleException, IOException {
+    static BackupFile open(ConsoleRequest request) throws ConsoleException, IOException {
         String name = locate(request.terminal(), request.argument(0));
         String passphrase = request.secret(PASSPHRASE_OPTION, "passphrase of the backup", false);
         try (InputStream in = request.terminal().open(name)) {
             BackupCipher cipher = BackupCipher.read(new DataInputStream(in), passphrase);
             BackupSummary summary = BackupSummary.of(new BackupReader(in, cipher));
-            BackupVersions.check(summary.contents().version(), BackupVersions.CURRENT);
+            BackupVersionCheck.check(summary.contents().version(), BackupVersionCheck.CURRENT);
             return new BackupFile(request, name, cipher, passphrase, summary);
         } catch (UnusableFileException unusable) {
             throw refused(name, unusable);

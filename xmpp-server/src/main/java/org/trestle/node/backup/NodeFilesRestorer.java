@@ -6,28 +6,32 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.node.backup.NodeFiles.Source;
+import org.trestle.node.backup.NodeSettingsAndKeyFiles.Source;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.PkiFile;
 import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.turn.TurnControl;
-import org.trestle.node.xmpp.XmppControl;
+import org.trestle.node.turn.TurnAdminOperations;
+import org.trestle.node.xmpp.XmppAdminOperations;
 
 /**
  * Restores a former member's local files and settings on this node. A part that fails is reported and does not prevent
  * the others.
  */
 final class NodeFilesRestorer {
-    private final NodeFiles own;
-    private final XmppControl xmpp;
-    private final TurnControl turn;
+    private final NodeSettingsAndKeyFiles own;
+    private final XmppAdminOperations xmpp;
+    private final TurnAdminOperations turn;
     private final LocalNodeSettingsManager changes;
     private final List<String> messages = new ArrayList<>();
 
-    NodeFilesRestorer(NodeFiles own, XmppControl xmpp, TurnControl turn, LocalNodeSettingsManager changes) {
+    NodeFilesRestorer(
+            NodeSettingsAndKeyFiles own,
+            XmppAdminOperations xmpp,
+            TurnAdminOperations turn,
+            LocalNodeSettingsManager changes) {
         this.own = own;
         this.xmpp = xmpp;
         this.turn = turn;
@@ -85,7 +89,7 @@ final class NodeFilesRestorer {
         LocalNodeSettings.Certificate found = install(files, Source.XMPP_INSTALLED);
         if (found == null && !own.isConfigured(Source.XMPP_CONFIGURED)) {
             found = install(files, Source.XMPP_CONFIGURED);
-            List<PkiFile> selfSigned = NodeFiles.of(files, Source.XMPP_SELF_SIGNED);
+            List<PkiFile> selfSigned = NodeSettingsAndKeyFiles.of(files, Source.XMPP_SELF_SIGNED);
             if (!selfSigned.isEmpty() && sameAddress) {
                 changes.runAndWait(() -> own.selfSigned(selfSigned));
                 if (xmpp.enabled()) {
@@ -105,7 +109,7 @@ final class NodeFilesRestorer {
 
     private LocalNodeSettings.@Nullable Certificate install(Map<String, byte[]> files, Source source)
             throws PkiException {
-        List<PkiFile> found = NodeFiles.of(files, source);
+        List<PkiFile> found = NodeSettingsAndKeyFiles.of(files, source);
         return found.size() < 2
                 ? null
                 : new LocalNodeSettings.Certificate(
@@ -117,10 +121,10 @@ final class NodeFilesRestorer {
     }
 
     private static LocalNodeSettings saved(Map<String, byte[]> files) throws IOException {
-        byte[] settings = files.get(NodeFiles.SETTINGS);
+        byte[] settings = files.get(NodeSettingsAndKeyFiles.SETTINGS);
         return settings == null
                 ? LocalNodeSettings.NEW
-                : LocalNodeSettings.of(new String(settings, StandardCharsets.UTF_8), NodeFiles.SETTINGS);
+                : LocalNodeSettings.of(new String(settings, StandardCharsets.UTF_8), NodeSettingsAndKeyFiles.SETTINGS);
     }
 
     private void settings(Map<String, byte[]> files, boolean sameAddress) throws ConsoleException, IOException {

@@ -13,7 +13,7 @@ import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.node.ClusterSettings;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -30,17 +30,17 @@ final class RestoreProcedure {
 
     private final Cluster cluster;
     private final Membership membership;
-    private final NodeFiles own;
+    private final NodeSettingsAndKeyFiles own;
     private final BackupSections sections;
 
-    RestoreProcedure(Cluster cluster, Membership membership, NodeFiles own, BackupSections sections) {
+    RestoreProcedure(Cluster cluster, Membership membership, NodeSettingsAndKeyFiles own, BackupSections sections) {
         this.sections = sections;
         this.cluster = cluster;
         this.membership = membership;
         this.own = own;
     }
 
-    RestoreResult run(Request request, NodeFilesRestorer restorer) throws ConsoleException, IOException {
+    RestoreResult run(ConsoleRequest request, NodeFilesRestorer restorer) throws ConsoleException, IOException {
         if (cluster.status().clustered()) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
@@ -77,7 +77,7 @@ final class RestoreProcedure {
     }
 
     /** Returns the former cluster member in the backup that this node replaces. */
-    private BackupManifest.Member former(Request request, BackupManifest contents) throws ConsoleException {
+    private BackupManifest.Member former(ConsoleRequest request, BackupManifest contents) throws ConsoleException {
         String named = request.option(AS);
         List<BackupManifest.Member> members = contents.members();
         BackupManifest.Member found = named != null
@@ -108,7 +108,7 @@ final class RestoreProcedure {
                 .orElse(null);
     }
 
-    private void load(Request request, BackupFile file) throws ConsoleException, IOException {
+    private void load(ConsoleRequest request, BackupFile file) throws ConsoleException, IOException {
         RollbackPreview tally = RollbackProcedure.summarize(cluster.tables().image(), file, false, account -> false);
         if (tally.losesData() && !request.has(DROP_DATA)) {
             throw new ConsoleException(
@@ -128,7 +128,7 @@ final class RestoreProcedure {
         sections.restore(file, owner -> true);
     }
 
-    private void join(Request request) throws ConsoleException {
+    private void join(ConsoleRequest request) throws ConsoleException {
         String token = request.argumentOrNull(2);
         NodeAddress member;
         try {
@@ -145,7 +145,7 @@ final class RestoreProcedure {
     }
 
     /** Returns the commands to run on the other hosts, one per host. */
-    private List<String> commands(Request request, BackupManifest contents, BackupManifest.Member former)
+    private List<String> commands(ConsoleRequest request, BackupManifest contents, BackupManifest.Member former)
             throws ConsoleException {
         String file = request.argument(0).substring(request.argument(0).lastIndexOf('/') + 1);
         List<String> commands = new ArrayList<>();

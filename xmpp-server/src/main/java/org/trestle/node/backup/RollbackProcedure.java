@@ -15,8 +15,8 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.FileResult;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.CommandFileResult;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.shell.AtomicFileOutputStream;
 import org.trestle.node.shell.ConsoleException;
 
@@ -41,7 +41,7 @@ final class RollbackProcedure {
         this.guests = guests;
     }
 
-    FileResult run(Request request) throws ConsoleException, IOException {
+    CommandFileResult run(ConsoleRequest request) throws ConsoleException, IOException {
         if (!cluster.serving()) {
             throw new ConsoleException(
                     ErrorCategory.BUSY, "this node has no quorum, so nothing can be changed (\"xmpp cluster status\")");
@@ -50,7 +50,7 @@ final class RollbackProcedure {
         Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
         RollbackPreview summarize = summarize(cluster.tables().image(), file, true, guests);
         if (summarize.isEmpty()) {
-            return new FileResult(List.of("the cluster already matches the backup; nothing was changed"), null);
+            return new CommandFileResult(List.of("the cluster already matches the backup; nothing was changed"), null);
         }
         if (!request.has(BackupCommands.FORCE)) {
             throw new ConsoleException(
@@ -66,17 +66,17 @@ final class RollbackProcedure {
         apply(cluster, file, true, guests, this::requireAllMembers);
         snapshots.sections().rollBack(file, before, cluster.tables().image());
         Await.appliedEverywhere(cluster);
-        return new FileResult(
+        return new CommandFileResult(
                 List.of(
                         "all nodes are rolled back to "
                                 + BackupCheckResult.time(
                                         file.summary().contents().createdAt()) + ": " + summarize.describe(),
-                        "the previous state is in " + FileResult.name(kept)
+                        "the previous state is in " + CommandFileResult.name(kept)
                                 + ", with the same passphrase; to undo the rollback, run \"backup rollback\" with that file"),
                 kept);
     }
 
-    private String saveCurrentState(Request request, BackupFile file) throws ConsoleException, IOException {
+    private String saveCurrentState(ConsoleRequest request, BackupFile file) throws ConsoleException, IOException {
         String name = "before-rollback-" + TIME.format(snapshots.now()) + ".bak";
         AtomicFileOutputStream kept = request.terminal().create(name, false);
         OutputStream out = new BufferedOutputStream(kept, BackupCipher.BLOCK_BYTES);
@@ -115,12 +115,12 @@ final class RollbackProcedure {
             BackupFile file,
             boolean running,
             Predicate<String> guests,
-            ChunkedChange.Precondition precondition)
+            ChunkedTableChange.Precondition precondition)
             throws ConsoleException, IOException {
         Tables tables = cluster.tables();
         boolean tracksDeletions = true;
         for (int round = 0; round < MAX_PASSES; round++) {
-            ChunkedChange change = new ChunkedChange(tables, running, precondition);
+            ChunkedTableChange change = new ChunkedTableChange(tables, running, precondition);
             BackupDiff differences = new BackupDiff(tables.image(), running, guests, change::add);
             int total = file.read(backup -> {
                 differences.find(backup);

@@ -16,22 +16,22 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.pki.PkiFile;
 import org.trestle.node.pki.PkiFileResolver;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.policy.DrainingNodes;
 
 /** The {@code xmpp cluster} commands, which form, join, leave and inspect the cluster. */
-public final class ClusterCommands implements Capability {
+public final class ClusterCommands implements Subsystem {
     private static final int CLUSTER_PORT = 5290;
     private static final Duration DEFAULT_TOKEN_VALIDITY = Duration.ofMinutes(30);
     private static final Duration MAX_TOKEN_VALIDITY = Duration.ofDays(7);
@@ -102,14 +102,14 @@ public final class ClusterCommands implements Capability {
      * three.
      */
     @Override
-    public List<Finding> findings() {
+    public List<DiagnosticFinding> findings() {
         long voters = cluster.status().peers().stream()
                 .filter(ClusterStatus.Peer::voting)
                 .count();
         return voters != 2
                 ? List.of()
-                : List.of(new Finding(
-                        Finding.Layer.CLUSTER,
+                : List.of(new DiagnosticFinding(
+                        DiagnosticFinding.Layer.CLUSTER,
                         Set.of(),
                         "this cluster has two voting nodes: losing either one stops both",
                         "add a third node: \"xmpp cluster invite\" prints the command to run on it"));
@@ -180,7 +180,7 @@ public final class ClusterCommands implements Capability {
                         ClusterCommands::trust));
     }
 
-    private ClusterReport status(Request request) {
+    private ClusterReport status(ConsoleRequest request) {
         return new ClusterReport(
                 cluster.status(), new DrainingNodes(cluster.tables()).all().keySet(), request.has(CheckResult.OPTION));
     }
@@ -193,7 +193,7 @@ public final class ClusterCommands implements Capability {
                                 + "\"xmpp cluster join <address> <token>\" on the others");
     }
 
-    private Confirmation initialize(Request request) throws ConsoleException {
+    private Confirmation initialize(ConsoleRequest request) throws ConsoleException {
         ClusterStatus status = cluster.status();
         if (status.role() == NodeRole.NO_QUORUM && status.peers().size() > 1) {
             throw new ConsoleException(
@@ -209,7 +209,7 @@ public final class ClusterCommands implements Capability {
                 + "; \"xmpp cluster invite\" prints the command for the next node");
     }
 
-    private InviteResult invite(Request request) throws ConsoleException {
+    private InviteResult invite(ConsoleRequest request) throws ConsoleException {
         Duration validity = validity(request);
         ClusterStatus status = cluster.status();
         // If this node is standalone, create a cluster first. A node that is still joining is not clustered either, but
@@ -226,7 +226,7 @@ public final class ClusterCommands implements Capability {
         return new InviteResult(invitation, address);
     }
 
-    private static Duration validity(Request request) throws ConsoleException {
+    private static Duration validity(ConsoleRequest request) throws ConsoleException {
         String minutes = request.option(VALID);
         if (minutes == null) {
             return DEFAULT_TOKEN_VALIDITY;
@@ -243,7 +243,7 @@ public final class ClusterCommands implements Capability {
                 "a token is valid for 1 to " + MAX_TOKEN_VALIDITY.toMinutes() + " minutes, not " + minutes);
     }
 
-    private Confirmation join(Request request) throws ConsoleException, IOException {
+    private Confirmation join(ConsoleRequest request) throws ConsoleException, IOException {
         NodeAddress member = address(request.argument(0), "join <address> <token>");
         String token = request.argumentOrNull(1);
         if (token != null && token.equals("-")) {
@@ -261,7 +261,7 @@ public final class ClusterCommands implements Capability {
         return new Confirmation(lines);
     }
 
-    private Confirmation form(Request request) throws ConsoleException {
+    private Confirmation form(ConsoleRequest request) throws ConsoleException {
         List<NodeAddress> nodes = new ArrayList<>();
         for (String address : request.arguments()) {
             nodes.add(address(address, "form <address> <address>…"));
@@ -290,7 +290,7 @@ public final class ClusterCommands implements Capability {
                         + " nodes: add another node, or remove one that is down";
     }
 
-    private Confirmation leave(Request request) throws ConsoleException {
+    private Confirmation leave(ConsoleRequest request) throws ConsoleException {
         if (!cluster.status().clustered()) {
             return Confirmation.of("this node is not in a cluster; clustering disabled");
         }
@@ -301,7 +301,7 @@ public final class ClusterCommands implements Capability {
                         : "this node has left its cluster and is standalone");
     }
 
-    private Confirmation remove(Request request) throws ConsoleException {
+    private Confirmation remove(ConsoleRequest request) throws ConsoleException {
         String name = request.argumentOrNull(0);
         if (name == null) {
             return leave(request);
@@ -356,7 +356,7 @@ public final class ClusterCommands implements Capability {
                         : "\"" + text + "\" matches more than one member; use its ID: " + all);
     }
 
-    private Confirmation trust(Request request) throws ConsoleException, IOException {
+    private Confirmation trust(ConsoleRequest request) throws ConsoleException, IOException {
         PkiFile bundle = files.find(request.terminal(), request.argument(0));
         Await.appliedEverywhere(cluster, membership.trust(new String(bundle.bytes(), StandardCharsets.US_ASCII)));
         return Confirmation.of("the certificates in " + bundle.name() + " are trusted");

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -26,7 +26,7 @@ public final class ClusterLeaveProcedure {
     }
 
     /** Leaves the cluster, and returns whether XMPP was disabled as a result. */
-    public boolean leave(Request request) throws ConsoleException {
+    public boolean leave(ConsoleRequest request) throws ConsoleException {
         boolean before = service.enabled();
         try {
             Await.membership(membership.evacuate(request.has("--force"), this::disableXmpp, request::progress));

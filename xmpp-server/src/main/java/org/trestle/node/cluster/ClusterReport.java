@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.api.StateUsage;
+import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.DurationText;
 import org.trestle.node.console.OutputFields;
@@ -35,16 +35,17 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
             .with("mayLose", OutputSchema.NUMBER, report -> report.status().failureTolerance())
             .with("words", OutputSchema.TEXT, ClusterReport::quorum);
 
-    private static final OutputFields<StateUsage.Part> PART = OutputFields.<StateUsage.Part>of()
-            .with("name", OutputSchema.TEXT, StateUsage.Part::name)
-            .with("bytes", OutputSchema.NUMBER, StateUsage.Part::bytes)
-            .with("limit", OutputSchema.NUMBER, StateUsage.Part::limit);
+    private static final OutputFields<ReplicatedStateMemoryUsage.Part> PART =
+            OutputFields.<ReplicatedStateMemoryUsage.Part>of()
+                    .with("name", OutputSchema.TEXT, ReplicatedStateMemoryUsage.Part::name)
+                    .with("bytes", OutputSchema.NUMBER, ReplicatedStateMemoryUsage.Part::bytes)
+                    .with("limit", OutputSchema.NUMBER, ReplicatedStateMemoryUsage.Part::limit);
 
-    private static final OutputFields<StateUsage> MEMORY = OutputFields.<StateUsage>of()
-            .with("bytes", OutputSchema.NUMBER, StateUsage::bytes)
-            .with("limit", OutputSchema.NUMBER, StateUsage::limit)
-            .with("alarm", OutputSchema.FLAG, StateUsage::alarm)
-            .with("parts", OutputSchema.list(PART), StateUsage::parts);
+    private static final OutputFields<ReplicatedStateMemoryUsage> MEMORY = OutputFields.<ReplicatedStateMemoryUsage>of()
+            .with("bytes", OutputSchema.NUMBER, ReplicatedStateMemoryUsage::bytes)
+            .with("limit", OutputSchema.NUMBER, ReplicatedStateMemoryUsage::limit)
+            .with("alarm", OutputSchema.FLAG, ReplicatedStateMemoryUsage::alarm)
+            .with("parts", OutputSchema.list(PART), ReplicatedStateMemoryUsage::parts);
 
     /**
      * A member of the cluster.
@@ -125,7 +126,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
         }
         text.append(lacksQuorum() ? "Nodes, as last known:\n" : "Nodes:\n");
         nodes(text);
-        StateUsage state = status.state();
+        ReplicatedStateMemoryUsage state = status.state();
         if (state != null) {
             text.append("Replicated state: ").append(state.summary()).append('\n');
             if (state.alarm()) {

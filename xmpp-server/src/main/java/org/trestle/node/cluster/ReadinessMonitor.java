@@ -8,31 +8,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.console.Capability;
+import org.trestle.node.console.Subsystem;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.LocalNodeSettingsManager;
-import org.trestle.node.settings.SharedSettings;
 
 /**
  * Logs when this node starts and stops accepting logins. In a new cluster, it also stores the cluster's secret key and
  * the first XMPP domain.
  */
-public final class ReadinessMonitor implements Capability {
+public final class ReadinessMonitor implements Subsystem {
     private static final Logger log = LoggerFactory.getLogger(ReadinessMonitor.class);
     private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
     private final NodeConfig config;
-    private final TaskMonitor setup;
+    private final BackgroundTaskHealth setup;
     private final Cluster cluster;
     private final ClusterKey key;
-    private final SharedSettings settings;
+    private final ClusterWideSettingsStore settings;
     private final LocalNodeSettingsManager changes;
     private final Timers timers;
-    private @Nullable Subscription subscription;
+    private @Nullable ListenerRegistration subscription;
 
     /**
      * Whether this node has accepted logins since it started. Accessed only on the thread of
@@ -44,12 +44,12 @@ public final class ReadinessMonitor implements Capability {
             NodeConfig config,
             Cluster cluster,
             ClusterKey key,
-            SharedSettings settings,
+            ClusterWideSettingsStore settings,
             LocalNodeSettingsManager changes,
             Timers timers,
             MeterRegistry registry) {
         this.timers = timers;
-        this.setup = new TaskMonitor("cluster-setup", registry);
+        this.setup = new BackgroundTaskHealth("cluster-setup", registry);
         this.config = config;
         this.cluster = cluster;
         this.key = key;

@@ -19,7 +19,7 @@ import org.trestle.turn.journal.TerminalEscaper;
 public final class ApiCommandCall {
     private final ConsoleCommand<?> command;
     private final Map<String, List<String>> remaining;
-    private final ApiTerminal terminal = new ApiTerminal();
+    private final NonInteractiveTerminal terminal = new NonInteractiveTerminal();
     private final List<String> arguments = new ArrayList<>();
     private final Map<String, String> options = new HashMap<>();
 
@@ -48,7 +48,7 @@ public final class ApiCommandCall {
         if (!permission.covers(command.requiredPermission(call.options.keySet()))) {
             throw new ConsoleException(ErrorCategory.FORBIDDEN, "this account is read-only and cannot see secrets");
         }
-        CommandResult<?> answer = command.execute(new Request(call.arguments, call.options, call.terminal));
+        CommandResult<?> answer = command.execute(new ConsoleRequest(call.arguments, call.options, call.terminal));
         return new Outcome(answer.exit(), TerminalEscaper.json(answer.json()), call.terminal.notes());
     }
 

@@ -16,7 +16,7 @@ import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.store.StoreException;
-import org.trestle.xmpp.feature.calls.space.SpaceException;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceException;
 
 /** Blocks a console thread until an asynchronous operation completes, and converts failures to operator messages. */
 public final class Await {
@@ -120,7 +120,7 @@ public final class Await {
         if (failure instanceof CallBridgeException callBridge) {
             return new ConsoleException(callBridge.category(), String.valueOf(callBridge.getMessage()), callBridge);
         }
-        if (failure instanceof SpaceException space) {
+        if (failure instanceof MeetingSpaceException space) {
             return new ConsoleException(space.category(), String.valueOf(space.getMessage()), space);
         }
         if (failure instanceof StoreException) {

@@ -17,7 +17,7 @@ public final class CaBundle {
     private CaBundle() {}
 
     /** Returns the PEM certificates in an operator's file, without any private key or other text that it contains. */
-    public static String read(Request request, String file) throws ConsoleException, IOException {
+    public static String read(ConsoleRequest request, String file) throws ConsoleException, IOException {
         String text = new String(request.terminal().file(file), StandardCharsets.ISO_8859_1).replace("\0", "");
         String pem = CERTIFICATE
                 .matcher(text)

@@ -28,7 +28,7 @@ public record CommandDefinition<T, R>(
     /** Executes a command on an instance; usually an unbound method reference. May block. */
     @FunctionalInterface
     public interface Handler<T, R> {
-        R run(T target, Request request) throws ConsoleException, IOException;
+        R run(T target, ConsoleRequest request) throws ConsoleException, IOException;
     }
 
     /** Defines a read-only command. */

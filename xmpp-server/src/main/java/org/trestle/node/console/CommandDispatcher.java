@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.node.config.SpellingSuggestions;
+import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.node.shell.Console;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.Terminal;
 import org.trestle.turn.journal.TerminalEscaper;
 
@@ -53,7 +53,7 @@ public final class CommandDispatcher implements Console {
     }
 
     @Override
-    public int run(Invocation invocation, Terminal terminal) throws IOException {
+    public int run(CommandLineInvocation invocation, Terminal terminal) throws IOException {
         return run(invocation, terminal, new ConsoleUser(ConsoleCommand.Permission.CHANGE, false));
     }
 
@@ -65,7 +65,7 @@ public final class CommandDispatcher implements Console {
      */
     public record ConsoleUser(ConsoleCommand.Permission permission, boolean mayAbbreviate) {}
 
-    public int run(Invocation invocation, Terminal terminal, ConsoleUser user) throws IOException {
+    public int run(CommandLineInvocation invocation, Terminal terminal, ConsoleUser user) throws IOException {
         boolean json = invocation.arguments().contains(JSON);
         CommandResult<?> answer;
         try {
@@ -83,7 +83,7 @@ public final class CommandDispatcher implements Console {
         return answer.exit();
     }
 
-    private CommandResult<?> answer(Invocation invocation, Terminal terminal, ConsoleUser user)
+    private CommandResult<?> answer(CommandLineInvocation invocation, Terminal terminal, ConsoleUser user)
             throws ConsoleException, IOException {
         List<String> typed = new ArrayList<>();
         if (!invocation.program().equals("trestle")) {
@@ -122,7 +122,7 @@ public final class CommandDispatcher implements Console {
         if (command == null) {
             throw matcher.unknown(typed);
         }
-        Request request = request(command, typed.subList(command.path().size(), typed.size()), terminal, json);
+        ConsoleRequest request = request(command, typed.subList(command.path().size(), typed.size()), terminal, json);
         if (!user.permission()
                 .covers(command.requiredPermission(request.options().keySet()))) {
             throw new ConsoleException(
@@ -138,8 +138,8 @@ public final class CommandDispatcher implements Console {
         return matcher.find(typed);
     }
 
-    private static Request request(ConsoleCommand<?> command, List<String> matcher, Terminal terminal, boolean json)
-            throws ConsoleException {
+    private static ConsoleRequest request(
+            ConsoleCommand<?> command, List<String> matcher, Terminal terminal, boolean json) throws ConsoleException {
         List<String> arguments = new ArrayList<>();
         Map<String, String> options = new HashMap<>();
         for (int i = 0; i < matcher.size(); i++) {
@@ -176,7 +176,7 @@ public final class CommandDispatcher implements Console {
             throw new ConsoleException(
                     "unexpected argument \"" + arguments.get(maxArguments) + "\"; usage: " + command.line());
         }
-        return new Request(arguments, options, terminal, json);
+        return new ConsoleRequest(arguments, options, terminal, json);
     }
 
     private static ConsoleException unknownOption(ConsoleCommand<?> command, String option) {

@@ -40,7 +40,7 @@ public record ConsoleCommand<R>(
     /** Executes a command. May block. */
     @FunctionalInterface
     public interface Action<R> {
-        R run(Request request) throws ConsoleException, IOException;
+        R run(ConsoleRequest request) throws ConsoleException, IOException;
     }
 
     /** The description of a command in the output of {@code help --json}. */
@@ -97,7 +97,7 @@ public record ConsoleCommand<R>(
         return usage.text().isEmpty() ? words : words + " " + usage.text();
     }
 
-    CommandResult<R> execute(Request request) throws ConsoleException, IOException {
+    CommandResult<R> execute(ConsoleRequest request) throws ConsoleException, IOException {
         return new CommandResult<>(action.run(request), result);
     }
 

@@ -10,25 +10,26 @@ public final class PageOptions {
     private PageOptions() {}
 
     /** Returns the value of {@code --limit}, or {@code fallback} if it is absent. */
-    public static int limit(Request request, int fallback, int max) throws ConsoleException {
+    public static int limit(ConsoleRequest request, int fallback, int max) throws ConsoleException {
         String text = request.option("--limit");
         return text == null ? fallback : number("--limit", text, 1, max);
     }
 
     /** Returns the value of {@code --offset}, or 0 if it is absent. */
-    public static int offset(Request request) throws ConsoleException {
+    public static int offset(ConsoleRequest request) throws ConsoleException {
         String text = request.option("--offset");
         return text == null ? 0 : number("--offset", text, 0, Integer.MAX_VALUE);
     }
 
     /** Returns the value of {@code --search}, or an empty string if it is absent. */
-    public static String search(Request request) {
+    public static String search(ConsoleRequest request) {
         String text = request.option("--search");
         return text == null ? "" : text.strip();
     }
 
     /** Returns the constant that an option names in any case, or {@code fallback} if the option is absent. */
-    public static <E extends Enum<E>> E choice(Request request, String option, E fallback) throws ConsoleException {
+    public static <E extends Enum<E>> E choice(ConsoleRequest request, String option, E fallback)
+            throws ConsoleException {
         String text = request.option(option);
         if (text == null) {
             return fallback;

@@ -6,13 +6,13 @@ import java.time.Duration;
 public final class ProgressReporter {
     private static final long INTERVAL_SECONDS = 5;
 
-    private final Request request;
+    private final ConsoleRequest request;
     private final String unit;
     private final long start = System.nanoTime();
     private long lastReportNanos = start;
 
     /** Creates a reporter; {@code unit} names the items that are counted, such as "users". */
-    public ProgressReporter(Request request, String unit) {
+    public ProgressReporter(ConsoleRequest request, String unit) {
         this.request = request;
         this.unit = unit;
     }

@@ -17,7 +17,7 @@ public final class ReadBarrier {
      * Waits until this node has applied every entry committed before the call, and prints a warning if it cannot
      * confirm that. It does not fail without a quorum, because operators need read-only commands most during an outage.
      */
-    public static void await(Cluster cluster, Request request) {
+    public static void await(Cluster cluster, ConsoleRequest request) {
         if (!cluster.serving()) {
             request.progress(
                     cluster.status().commitIndex() == 0

@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.node.console.CheckOutcome;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.DiagnosticFinding.Layer;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.node.sessions.ClusterQuery;
 
@@ -27,13 +27,13 @@ public final class DnsCheck {
     private static final Logger log = LoggerFactory.getLogger(DnsCheck.class);
     static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final String SUBJECT = "dns.check";
-    private static final Finding NO_DOMAIN = Finding.notVerified(
+    private static final DiagnosticFinding NO_DOMAIN = DiagnosticFinding.notVerified(
             Layer.NAMES,
             Set.of(),
             "there is no domain whose records could be checked",
             "run \"xmpp domain <domain-name>\"");
 
-    private final ClusterTopologySource topologySource;
+    private final ClusterDnsTopologyProvider topologySource;
     private final DnsResolver resolver;
     private final ClusterQuery clusterQuery;
     private final Executor executor;
@@ -43,7 +43,7 @@ public final class DnsCheck {
      *
      * @param nodes the nodes that reported it
      */
-    record ObservedFinding(Finding finding, List<String> nodes) {}
+    record ObservedFinding(DiagnosticFinding finding, List<String> nodes) {}
 
     /**
      * The findings of all nodes.
@@ -67,7 +67,10 @@ public final class DnsCheck {
 
     /** @param executor runs the blocking lookups */
     public DnsCheck(
-            ClusterTopologySource topologySource, DnsResolver resolver, ClusterQuery clusterQuery, Executor executor) {
+            ClusterDnsTopologyProvider topologySource,
+            DnsResolver resolver,
+            ClusterQuery clusterQuery,
+            Executor executor) {
         this.topologySource = topologySource;
         this.resolver = resolver;
         this.clusterQuery = clusterQuery;
@@ -84,7 +87,7 @@ public final class DnsCheck {
     }
 
     /** Checks the cluster's DNS records through this node's resolvers. */
-    public CompletionStage<List<Finding>> checkLocally() {
+    public CompletionStage<List<DiagnosticFinding>> checkLocally() {
         try {
             return CompletableFuture.supplyAsync(topologySource::now, executor)
                     .thenCompose(topology ->
@@ -94,19 +97,19 @@ public final class DnsCheck {
         }
     }
 
-    private CompletionStage<List<Finding>> found(ClusterTopology topology) {
-        return ResolverReplies.of(resolver, ExpectedRecords.services(topology))
+    private CompletionStage<List<DiagnosticFinding>> found(ClusterTopology topology) {
+        return SrvRepliesByResolver.of(resolver, ExpectedRecords.services(topology))
                 .thenApplyAsync(
                         survey -> DnsLinter.findings(
                                 survey,
                                 ExpectedRecords.lines(topology),
-                                ClusterTopologySource.addresses(topology, resolver)),
+                                ClusterDnsTopologyProvider.addresses(topology, resolver)),
                         executor);
     }
 
     CompletionStage<Report> checkAllNodes() {
         return clusterQuery.query(SUBJECT).thenApply(answers -> {
-            Map<Finding, List<String>> seen = new LinkedHashMap<>();
+            Map<DiagnosticFinding, List<String>> seen = new LinkedHashMap<>();
             answers.rows()
                     .forEach((node, rows) -> rows.stream()
                             .map(DnsCheck::finding)
@@ -121,12 +124,12 @@ public final class DnsCheck {
         });
     }
 
-    private static List<String> row(Finding finding) {
+    private static List<String> row(DiagnosticFinding finding) {
         String stops = String.join(
                 " ",
                 finding.stops().stream()
                         .sorted()
-                        .map(DiagnosedFunction::jsonName)
+                        .map(HealthCheckCategory::jsonName)
                         .toList());
         return List.of(
                 stops,
@@ -136,17 +139,17 @@ public final class DnsCheck {
     }
 
     /** Decodes a finding from another node. Affected server functions that only a later version knows are ignored. */
-    private static Finding finding(List<String> row) {
+    private static DiagnosticFinding finding(List<String> row) {
         Set<String> words = Set.of(row.get(0).split(" "));
-        Set<DiagnosedFunction> stops = EnumSet.noneOf(DiagnosedFunction.class);
-        Arrays.stream(DiagnosedFunction.values())
+        Set<HealthCheckCategory> stops = EnumSet.noneOf(HealthCheckCategory.class);
+        Arrays.stream(HealthCheckCategory.values())
                 .filter(purpose -> words.contains(purpose.jsonName()))
                 .forEach(stops::add);
         // Nodes of earlier versions send only problems, without an outcome.
         boolean isProblem = row.size() < 4 || CheckOutcome.ofJsonName(row.get(3)) == CheckOutcome.FAILED;
         if (!isProblem) {
-            return Finding.notVerified(Layer.NAMES, Set.of(), row.get(1), row.get(2));
+            return DiagnosticFinding.notVerified(Layer.NAMES, Set.of(), row.get(1), row.get(2));
         }
-        return new Finding(Layer.NAMES, stops, row.get(1), row.get(2));
+        return new DiagnosticFinding(Layer.NAMES, stops, row.get(1), row.get(2));
     }
 }

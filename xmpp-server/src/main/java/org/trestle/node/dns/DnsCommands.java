@@ -14,15 +14,15 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.dns.DnsCheck.ObservedFinding;
 import org.trestle.node.dns.DnsCheck.Report;
 import org.trestle.node.dns.ExpectedRecords.ClusterTopology;
@@ -41,7 +41,7 @@ import org.xbill.DNS.lookup.NoSuchDomainException;
 import org.xbill.DNS.lookup.NoSuchRRSetException;
 
 /** The {@code dns} commands, which configure this node's name resolution and check the records that clients need. */
-public final class DnsCommands implements Capability {
+public final class DnsCommands implements Subsystem {
     private static final String DOMAIN_AND_SERVER = "<domain> <server-ip>";
 
     /**
@@ -123,7 +123,7 @@ public final class DnsCommands implements Capability {
     public record Dependencies(
             LocalNodeSettingsManager changes,
             DnsResolver resolver,
-            ClusterTopologySource topologySource,
+            ClusterDnsTopologyProvider topologySource,
             DnsCheck check,
             BooleanSupplier connected) {}
 
@@ -198,12 +198,13 @@ public final class DnsCommands implements Capability {
      * are connected, because a call bridge that is configured with a fixed node address needs no DNS record.
      */
     @Override
-    public List<Finding> findings() throws ConsoleException {
-        List<Finding> found = Await.done(dependencies.check().checkLocally().toCompletableFuture(), DnsCheck.TIMEOUT);
+    public List<DiagnosticFinding> findings() throws ConsoleException {
+        List<DiagnosticFinding> found =
+                Await.done(dependencies.check().checkLocally().toCompletableFuture(), DnsCheck.TIMEOUT);
         boolean connected = dependencies.connected().getAsBoolean();
         return found.stream()
-                .map(finding -> connected && finding.stops().equals(Set.of(DiagnosedFunction.BRIDGES))
-                        ? new Finding(
+                .map(finding -> connected && finding.stops().equals(Set.of(HealthCheckCategory.BRIDGES))
+                        ? new DiagnosticFinding(
                                 finding.layer(),
                                 Set.of(),
                                 finding.description()
@@ -214,8 +215,8 @@ public final class DnsCommands implements Capability {
     }
 
     @Override
-    public Set<DiagnosedFunction> diagnosedFunctions() {
-        return Set.of(DiagnosedFunction.LOGINS, DiagnosedFunction.BRIDGES);
+    public Set<HealthCheckCategory> diagnosedFunctions() {
+        return Set.of(HealthCheckCategory.LOGINS, HealthCheckCategory.BRIDGES);
     }
 
     private DnsSettings show() {
@@ -250,7 +251,7 @@ public final class DnsCommands implements Capability {
     private static String text(Report report) {
         StringBuilder text = new StringBuilder();
         for (ObservedFinding seen : report.seen()) {
-            Finding finding = seen.finding();
+            DiagnosticFinding finding = seen.finding();
             text.append(
                             finding.isProblem() && finding.stops().isEmpty()
                                     ? "WARNING: "
@@ -269,7 +270,7 @@ public final class DnsCommands implements Capability {
                     "SUCCESS: every resolver of every node returns the records that clients and call bridges need\n");
         }
         if (!report.unreachable().isEmpty()) {
-            text.append(Finding.silentNodes(report.unreachable()).text());
+            text.append(DiagnosticFinding.silentNodes(report.unreachable()).text());
         }
         return text.toString();
     }
@@ -290,7 +291,7 @@ public final class DnsCommands implements Capability {
         }
     }
 
-    private List<Record> lookup(Request request) throws ConsoleException {
+    private List<Record> lookup(ConsoleRequest request) throws ConsoleException {
         if (NetUtil.createByteArrayFromIpAddressString(request.argument(1)) != null) {
             throw new ConsoleException(
                     request.argument(1) + " is an address; give a name to look up, such as xmpp1.example.com");
@@ -348,7 +349,7 @@ public final class DnsCommands implements Capability {
                 cause);
     }
 
-    private Confirmation zone(Request request, boolean add) throws ConsoleException {
+    private Confirmation zone(ConsoleRequest request, boolean add) throws ConsoleException {
         Name name = named(request.argument(0));
         if (add && name.isWild()) {
             String parent = DnsReply.describe(new Name(name, 1));
@@ -373,7 +374,7 @@ public final class DnsCommands implements Capability {
                 add ? scope + " are resolved by " + zone.server() : zone.server() + " no longer resolves " + scope);
     }
 
-    private Confirmation record(Request request, boolean add) throws ConsoleException {
+    private Confirmation record(ConsoleRequest request, boolean add) throws ConsoleException {
         Record typed = ZoneRecordFormat.of(String.join(" ", request.arguments()));
         // Find the stored records that equal the typed one. The comparison ignores the TTL and the letter case of
         // names.

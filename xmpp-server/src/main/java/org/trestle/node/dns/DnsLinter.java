@@ -14,39 +14,39 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.trestle.node.console.DiagnosedFunction;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.DiagnosticFinding.Layer;
 import org.trestle.node.console.DurationText;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.dns.ExpectedRecords.SrvService;
 import org.trestle.node.dns.ExpectedRecords.ZoneRecord;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.SRVRecord;
 
-/** Analyzes a {@link ResolverReplies} for common DNS configuration mistakes. */
+/** Analyzes a {@link SrvRepliesByResolver} for common DNS configuration mistakes. */
 final class DnsLinter {
     private static final int DEFAULT_CLIENT_PORT = 5222;
     private static final Duration MAX_TTL = Duration.ofHours(1);
     private static final String FLUSH = "wait until the cached answer expires, or flush the cache of that resolver";
 
-    private final ResolverReplies survey;
+    private final SrvRepliesByResolver survey;
     private final List<ZoneRecord> lines;
     private final Map<String, Set<InetAddress>> nodes;
     private Set<InetSocketAddress> dead = Set.of();
-    private final List<Finding> found = new ArrayList<>();
+    private final List<DiagnosticFinding> found = new ArrayList<>();
 
     /**
      * Low-priority findings, which are appended after all others: unanswered queries, and records whose long TTL would
      * delay a future DNS change.
      */
-    private final List<Finding> later = new ArrayList<>();
+    private final List<DiagnosticFinding> later = new ArrayList<>();
 
     /** The faulty target hosts in the SRV records of the service that is being checked. */
     private final Set<Name> faultyHosts = new HashSet<>();
 
     private final Set<Name> reported = new HashSet<>();
 
-    private DnsLinter(ResolverReplies survey, List<ZoneRecord> lines, Map<String, Set<InetAddress>> nodes) {
+    private DnsLinter(SrvRepliesByResolver survey, List<ZoneRecord> lines, Map<String, Set<InetAddress>> nodes) {
         this.survey = survey;
         this.lines = lines;
         this.nodes = nodes;
@@ -58,7 +58,8 @@ final class DnsLinter {
      * @param lines the records that should be published
      * @param nodes the addresses of each node
      */
-    static List<Finding> findings(ResolverReplies survey, List<ZoneRecord> lines, Map<String, Set<InetAddress>> nodes) {
+    static List<DiagnosticFinding> findings(
+            SrvRepliesByResolver survey, List<ZoneRecord> lines, Map<String, Set<InetAddress>> nodes) {
         DnsLinter lint = new DnsLinter(survey, lines, nodes);
         lint.dead = lint.dead();
         survey.services().forEach(lint::service);
@@ -72,7 +73,7 @@ final class DnsLinter {
                 .filter(tries -> tries.stream().anyMatch(DnsReply::answered))
                 .toList();
         List<List<DnsReply>> withAnswer = answering.stream()
-                .filter(tries -> !ResolverReplies.records(tries).isEmpty())
+                .filter(tries -> !SrvRepliesByResolver.records(tries).isEmpty())
                 .toList();
         if (answering.isEmpty()) {
             if (wanted.isNeeded()) {
@@ -87,7 +88,7 @@ final class DnsLinter {
         disagreement(wanted, answering);
         Map<String, SRVRecord> all = new LinkedHashMap<>();
         withAnswer.forEach(
-                tries -> ResolverReplies.records(tries).forEach(record -> all.putIfAbsent(key(record), record)));
+                tries -> SrvRepliesByResolver.records(tries).forEach(record -> all.putIfAbsent(key(record), record)));
         faultyHosts.clear();
         boolean allWrong = all.values().stream().noneMatch(record -> isCorrect(wanted, record));
         all.values().forEach(record -> record(wanted, record, allWrong));
@@ -98,7 +99,7 @@ final class DnsLinter {
                 .max()
                 .orElse(0);
         if (ttl > MAX_TTL.toSeconds()) {
-            later.add(new Finding(
+            later.add(new DiagnosticFinding(
                     Layer.NAMES,
                     Set.of(),
                     DnsReply.describe(wanted.owner()) + " may be cached for "
@@ -133,7 +134,7 @@ final class DnsLinter {
     }
 
     private void unanswered(SrvService wanted, String name) {
-        later.add(Finding.notVerified(
+        later.add(DiagnosticFinding.notVerified(
                 Layer.NAMES,
                 wanted.functions(),
                 "no resolver answered the queries for " + name,
@@ -203,8 +204,10 @@ final class DnsLinter {
         // SRV record (RFC 6120 section 3.2.2), but call bridges do not.
         Set<InetAddress> itself = survey.addresses(DnsReply.name(wanted.domain()));
         String peers = wanted.purpose() == null ? "other servers" : "clients";
-        boolean isFound = wanted.purpose() != DiagnosedFunction.BRIDGES
-                && wanted.ports().contains(wanted.purpose() == null ? ServerLookup.DEFAULT_PORT : DEFAULT_CLIENT_PORT)
+        boolean isFound = wanted.purpose() != HealthCheckCategory.BRIDGES
+                && wanted.ports()
+                        .contains(
+                                wanted.purpose() == null ? RemoteXmppServerResolver.DEFAULT_PORT : DEFAULT_CLIENT_PORT)
                 && nodes.values().stream().anyMatch(node -> !Collections.disjoint(node, itself));
         boolean isDirect = !isFound && hasOtherRecord(wanted);
         add(
@@ -230,7 +233,7 @@ final class DnsLinter {
                 .filter(other -> other.getKey().purpose() == missing.purpose()
                         && other.getKey().domain().equals(missing.domain()))
                 .anyMatch(other -> other.getValue().stream()
-                        .flatMap(tries -> ResolverReplies.records(tries).stream())
+                        .flatMap(tries -> SrvRepliesByResolver.records(tries).stream())
                         .anyMatch(record -> isCorrect(other.getKey(), record)));
     }
 
@@ -269,7 +272,7 @@ final class DnsLinter {
 
     /** Returns whether all returned records are correct and together cover every node. */
     private boolean isComplete(SrvService wanted, List<DnsReply> tries) {
-        Set<SRVRecord> records = ResolverReplies.records(tries);
+        Set<SRVRecord> records = SrvRepliesByResolver.records(tries);
         Set<InetAddress> named = new HashSet<>();
         records.forEach(record -> named.addAll(survey.addresses(record.getTarget())));
         return records.stream()
@@ -285,7 +288,7 @@ final class DnsLinter {
     }
 
     private static List<String> reported(List<DnsReply> tries) {
-        List<String> reported = ResolverReplies.records(tries).stream()
+        List<String> reported = SrvRepliesByResolver.records(tries).stream()
                 .map(DnsLinter::key)
                 .sorted()
                 .distinct()
@@ -299,7 +302,7 @@ final class DnsLinter {
     }
 
     private void record(SrvService wanted, SRVRecord record, boolean allWrong) {
-        Set<DiagnosedFunction> stops = allWrong && wanted.isNeeded() ? wanted.functions() : Set.of();
+        Set<HealthCheckCategory> stops = allWrong && wanted.isNeeded() ? wanted.functions() : Set.of();
         Name target = record.getTarget();
         String subject = "a record of " + DnsReply.describe(wanted.owner()) + " (" + key(record) + ")";
         if (target.equals(Name.root)) {
@@ -343,7 +346,7 @@ final class DnsLinter {
      * Adds a finding for a faulty SRV target host. Several services can name the same host, so a warning is added only
      * once per host. An outage ({@code stops} is not empty) is always added.
      */
-    private void host(Name target, Set<DiagnosedFunction> stops, String describe, String remedy) {
+    private void host(Name target, Set<HealthCheckCategory> stops, String describe, String remedy) {
         faultyHosts.add(target);
         if (reported.add(target) || !stops.isEmpty()) {
             add(stops, describe, remedy);
@@ -362,7 +365,7 @@ final class DnsLinter {
         return addresses.stream().map(InetAddress::getHostAddress).collect(Collectors.joining(", "));
     }
 
-    private void add(Set<DiagnosedFunction> stops, String describe, String remedy) {
-        found.add(new Finding(Layer.NAMES, stops, describe, remedy));
+    private void add(Set<HealthCheckCategory> stops, String describe, String remedy) {
+        found.add(new DiagnosticFinding(Layer.NAMES, stops, describe, remedy));
     }
 }

@@ -11,7 +11,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.config.HostName;
-import org.trestle.node.console.DiagnosedFunction;
+import org.trestle.node.console.HealthCheckCategory;
 
 /**
  * Computes the DNS records that must be published so that clients find this service, and the requirements that they
@@ -88,9 +88,9 @@ final class ExpectedRecords {
      * @param ports the ports that its records may name
      * @param isNeeded whether the service is required because clients have no other way to find the nodes
      */
-    record SrvService(String owner, @Nullable DiagnosedFunction purpose, Set<Integer> ports, boolean isNeeded) {
+    record SrvService(String owner, @Nullable HealthCheckCategory purpose, Set<Integer> ports, boolean isNeeded) {
         /** Returns the server functions, such as logins, that fail without this SRV service. */
-        Set<DiagnosedFunction> functions() {
+        Set<HealthCheckCategory> functions() {
             return purpose == null ? Set.of() : Set.of(purpose);
         }
         /** Returns the domain to which the service belongs. */
@@ -211,13 +211,14 @@ final class ExpectedRecords {
             clients.add(topology.sharedPort());
         }
         for (String domain : topology.domains()) {
-            services.add(new SrvService("_xmpp-client._tcp." + domain + ".", DiagnosedFunction.LOGINS, clients, true));
             services.add(
-                    new SrvService("_xmpps-client._tcp." + domain + ".", DiagnosedFunction.LOGINS, clients, false));
+                    new SrvService("_xmpp-client._tcp." + domain + ".", HealthCheckCategory.LOGINS, clients, true));
+            services.add(
+                    new SrvService("_xmpps-client._tcp." + domain + ".", HealthCheckCategory.LOGINS, clients, false));
         }
         services.add(new SrvService(
                 "_xmpp-component._tcp." + topology.domains().get(0) + ".",
-                DiagnosedFunction.BRIDGES,
+                HealthCheckCategory.BRIDGES,
                 Set.of(topology.componentPort()),
                 true));
         for (String domain : topology.federated()) {

@@ -5,15 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.console.TimeArgument;
 import org.trestle.node.shell.ConsoleException;
 
 /** The {@code node} commands, which drain this node before it is stopped. */
-public final class DrainCommands implements Capability {
+public final class DrainCommands implements Subsystem {
     private static final String FORCE = "--force";
     private static final String WAIT = "--wait";
     private static final Duration MAX_WAIT = Duration.ofDays(7);
@@ -57,7 +57,7 @@ public final class DrainCommands implements Capability {
                         (commands, request) -> commands.undrain()));
     }
 
-    private NodeDrainReport drain(Request request) throws ConsoleException {
+    private NodeDrainReport drain(ConsoleRequest request) throws ConsoleException {
         String word = request.argumentOrNull(0);
         boolean on = !"off".equalsIgnoreCase(word);
         if (on && word != null && !word.equalsIgnoreCase("on")) {
@@ -89,7 +89,7 @@ public final class DrainCommands implements Capability {
     }
 
     /** Waits until the drain has finished, and reports its progress. */
-    private NodeDrainReport awaitEmpty(Request request, Duration timeout) throws ConsoleException {
+    private NodeDrainReport awaitEmpty(ConsoleRequest request, Duration timeout) throws ConsoleException {
         long start = System.nanoTime();
         String lastReported = "";
         NodeDrainReport now = drain.report();

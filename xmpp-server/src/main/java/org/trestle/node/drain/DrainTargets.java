@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.net.peer.ConnectionPeer;
-import org.trestle.node.ports.PublicNames;
+import org.trestle.node.ports.NodePublicHostnameStore;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.ClusterQuery.Replies;
 import org.trestle.xmpp.policy.DrainingNodes;
@@ -25,7 +25,7 @@ final class DrainTargets implements RedirectTargets {
     private final int componentPort;
     private final int sharedPort;
     private final ClusterQuery clusterQuery;
-    private final PublicNames publicNames;
+    private final NodePublicHostnameStore publicNames;
     private volatile RedirectTargetSelector nodes = new RedirectTargetSelector(List.of(), 0);
 
     /**
@@ -43,7 +43,7 @@ final class DrainTargets implements RedirectTargets {
             BooleanSupplier acceptsClients) {
         this.cluster = cluster;
         this.draining = draining;
-        this.publicNames = new PublicNames(cluster);
+        this.publicNames = new NodePublicHostnameStore(cluster);
         this.componentPort = componentPort;
         this.sharedPort = sharedPort;
         this.clusterQuery = new ClusterQuery(cluster);

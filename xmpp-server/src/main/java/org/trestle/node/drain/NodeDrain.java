@@ -16,14 +16,14 @@ import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.console.Await;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.turn.TurnControl;
-import org.trestle.node.xmpp.XmppControl;
+import org.trestle.node.turn.TurnAdminOperations;
+import org.trestle.node.xmpp.XmppAdminOperations;
 import org.trestle.xmpp.policy.DrainingNodes;
 
 /**
@@ -51,12 +51,17 @@ public final class NodeDrain {
     private final Dependencies dependencies;
     private final DrainingNodes draining;
     private final DrainTargets targets;
-    private volatile @Nullable Subscription serving;
+    private volatile @Nullable ListenerRegistration serving;
     private volatile boolean on;
 
     /** The services to drain, and this node's ports. */
     public record Dependencies(
-            Cluster cluster, XmppControl xmpp, TurnControl turn, int componentPort, int sharedPort, Timers timers) {}
+            Cluster cluster,
+            XmppAdminOperations xmpp,
+            TurnAdminOperations turn,
+            int componentPort,
+            int sharedPort,
+            Timers timers) {}
 
     public NodeDrain(Dependencies dependencies) {
         this.dependencies = dependencies;
@@ -260,7 +265,7 @@ public final class NodeDrain {
         if (xmpp) {
             accepted.add("call bridges");
         }
-        TurnControl.RelayStatus relay = dependencies.turn().status();
+        TurnAdminOperations.RelayStatus relay = dependencies.turn().status();
         if (relay.running() && relay.deadline() == null) {
             accepted.add("calls");
         }
@@ -274,7 +279,7 @@ public final class NodeDrain {
 
     void close() {
         on = false;
-        Subscription known = serving;
+        ListenerRegistration known = serving;
         if (known != null) {
             known.close();
         }

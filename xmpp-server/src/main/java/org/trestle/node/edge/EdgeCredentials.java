@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.turn.credentials.Revocation;
-import org.trestle.turn.credentials.SharedKey;
+import org.trestle.turn.credentials.TurnRestSharedSecret;
 
 /**
  * Derives the TURN keys of one edge proxy from the cluster's keys. An attacker who compromises an edge can therefore
@@ -41,7 +41,7 @@ public final class EdgeCredentials {
     /** Issues credentials for the edge's relay. Returns null if the cluster issues no time-limited credentials at the moment. */
     public static @Nullable IssuedCredentials issue(
             EdgeRecord edge, CredentialSnapshot cluster, String user, Duration lifetime, Instant now) {
-        SharedKey newest = cluster.newest();
+        TurnRestSharedSecret newest = cluster.newest();
         if (newest == null) {
             return null;
         }
@@ -54,11 +54,12 @@ public final class EdgeCredentials {
         return forEdge(edge, relevant).issue(pseudonym(edge, user), lifetime, now);
     }
 
-    private static SharedKey derive(EdgeRecord edge, SharedKey key) {
+    private static TurnRestSharedSecret derive(EdgeRecord edge, TurnRestSharedSecret key) {
         byte[] derived = hmac(
                 key.secret().getBytes(StandardCharsets.UTF_8),
                 "trestle edge key " + edge.clusterIdentity().fingerprint());
-        return new SharedKey(key.epoch(), Base64.getEncoder().encodeToString(derived), key.created(), key.retired());
+        return new TurnRestSharedSecret(
+                key.epoch(), Base64.getEncoder().encodeToString(derived), key.created(), key.retired());
     }
 
     /**

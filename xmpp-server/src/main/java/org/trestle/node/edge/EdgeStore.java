@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.node.shell.ConsoleException;
@@ -35,7 +35,7 @@ public final class EdgeStore {
     private final AtomicLong changes = new AtomicLong();
     private volatile Content cached = new Content(-1, List.of(), List.of());
 
-    private record Content(long changes, List<EdgeRecord> edges, List<PublishedName> names) {}
+    private record Content(long changes, List<EdgeRecord> edges, List<EdgePublicHostname> names) {}
 
     public EdgeStore(Tables tables) {
         this.tables = tables;
@@ -55,19 +55,19 @@ public final class EdgeStore {
     }
 
     /** Returns the public host names and addresses that the edge proxies serve, sorted by name. */
-    public List<PublishedName> published() {
+    public List<EdgePublicHostname> published() {
         return content().names();
     }
 
     public List<String> names() {
-        return published().stream().map(PublishedName::name).toList();
+        return published().stream().map(EdgePublicHostname::name).toList();
     }
 
     /** Returns the published host names for which the operator has supplied no certificate. */
     public List<String> namesWithoutCertificate() {
         return published().stream()
                 .filter(name -> name.generated() && !name.isAddress())
-                .map(PublishedName::name)
+                .map(EdgePublicHostname::name)
                 .toList();
     }
 
@@ -75,7 +75,7 @@ public final class EdgeStore {
         long now = changes.get();
         Content content = cached;
         if (content.changes() != now) {
-            content = new Content(now, decode(EDGES, EdgeRecord::decode), decode(NAMES, PublishedName::decode));
+            content = new Content(now, decode(EDGES, EdgeRecord::decode), decode(NAMES, EdgePublicHostname::decode));
             cached = content;
         }
         return content;
@@ -118,7 +118,7 @@ public final class EdgeStore {
         return commit(Change.of().delete(EDGES, name));
     }
 
-    public CompletionStage<Void> publish(PublishedName name) {
+    public CompletionStage<Void> publish(EdgePublicHostname name) {
         return commit(Change.of().put(NAMES, name.name(), name.encode()));
     }
 
@@ -137,9 +137,9 @@ public final class EdgeStore {
     }
 
     /** Calls {@code changed}, which must not block, after each change. */
-    public Subscription onChange(Runnable changed) {
-        Subscription edges = tables.watch(EDGES, (before, after) -> changed.run());
-        Subscription names = tables.watch(NAMES, (before, after) -> changed.run());
+    public ListenerRegistration onChange(Runnable changed) {
+        ListenerRegistration edges = tables.watch(EDGES, (before, after) -> changed.run());
+        ListenerRegistration names = tables.watch(NAMES, (before, after) -> changed.run());
         return () -> {
             edges.close();
             names.close();

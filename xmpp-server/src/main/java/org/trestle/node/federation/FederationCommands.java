@@ -23,16 +23,16 @@ import org.trestle.net.SubjectAltNames;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
-import org.trestle.node.dns.ServerLookup;
+import org.trestle.node.dns.RemoteXmppServerResolver;
 import org.trestle.node.edge.EdgeStore;
 import org.trestle.node.pki.Certificates;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.PkiException;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.policy.IpNetwork;
 import org.trestle.xmpp.federation.policy.DomainRule;
@@ -98,12 +98,15 @@ final class FederationCommands {
 
     private final Cluster cluster;
     private final IntSupplier featureLevel;
-    private final SharedSettings settings;
+    private final ClusterWideSettingsStore settings;
     private final FederationStore store;
     private final FederationStatusCollector survey;
 
     FederationCommands(
-            Cluster cluster, IntSupplier featureLevel, SharedSettings settings, FederationStatusCollector survey) {
+            Cluster cluster,
+            IntSupplier featureLevel,
+            ClusterWideSettingsStore settings,
+            FederationStatusCollector survey) {
         this.cluster = cluster;
         this.featureLevel = featureLevel;
         this.settings = settings;
@@ -186,7 +189,7 @@ final class FederationCommands {
                 + (rule.bidirectional() ? "" : ", no bidirectional streams");
     }
 
-    private FederationPolicy show(Request request) {
+    private FederationPolicy show(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
         return store.read();
     }
@@ -204,7 +207,7 @@ final class FederationCommands {
         Await.appliedEverywhere(cluster, change.get());
     }
 
-    private Confirmation mode(Request request) throws ConsoleException {
+    private Confirmation mode(ConsoleRequest request) throws ConsoleException {
         FederationMode mode = FederationMode.of(request.argument(0));
         if (mode == null) {
             throw new ConsoleException("\"" + request.argument(0) + "\" is not a mode; use off, allow-list or open");
@@ -253,7 +256,7 @@ final class FederationCommands {
         commit(() -> store.setRule(rule));
     }
 
-    private Confirmation allow(Request request) throws ConsoleException {
+    private Confirmation allow(ConsoleRequest request) throws ConsoleException {
         DomainRule rule = new DomainRule(
                 domain(request.argument(0)),
                 true,
@@ -267,7 +270,7 @@ final class FederationCommands {
                         : "it has no effect until you run \"xmpp federation mode allow-list\""));
     }
 
-    private static DomainRule.@Nullable Route route(Request request) throws ConsoleException {
+    private static DomainRule.@Nullable Route route(ConsoleRequest request) throws ConsoleException {
         String text = request.option("--route");
         if (text == null) {
             if (request.has("--direct-tls")) {
@@ -279,8 +282,9 @@ final class FederationCommands {
         Matcher parts =
                 ROUTE.matcher(NetUtil.isValidIpV6Address(text) && !text.startsWith("[") ? "[" + text + "]" : text);
         String host = !parts.matches() ? "" : Objects.requireNonNullElse(parts.group(1), parts.group(2));
-        int port =
-                host.isEmpty() || parts.group(3) == null ? ServerLookup.DEFAULT_PORT : Integer.parseInt(parts.group(3));
+        int port = host.isEmpty() || parts.group(3) == null
+                ? RemoteXmppServerResolver.DEFAULT_PORT
+                : Integer.parseInt(parts.group(3));
         if ((!NetUtil.isValidIpV6Address(host) && ClientHeader.domain(host) == null) || port < 1 || port > 65_535) {
             throw new ConsoleException(
                     "\"" + text + "\" is not a route, such as xmpp.example.org, 10.0.0.7:5269 or [fd00::7]:5269");
@@ -288,13 +292,13 @@ final class FederationCommands {
         return new DomainRule.Route(SubjectAltNames.ascii(host), port, request.has("--direct-tls"));
     }
 
-    private Confirmation deny(Request request) throws ConsoleException {
+    private Confirmation deny(ConsoleRequest request) throws ConsoleException {
         String domain = domain(request.argument(0));
         setRule(DomainRule.of(domain, false));
         return Confirmation.of(domain + " and its subdomains are refused");
     }
 
-    private Confirmation remove(Request request) throws ConsoleException {
+    private Confirmation remove(ConsoleRequest request) throws ConsoleException {
         String domain = domain(request.argument(0));
         if (!store.read().rules().containsKey(domain)) {
             throw new ConsoleException(
@@ -305,7 +309,7 @@ final class FederationCommands {
                 "the rule is removed; " + domain + " is " + (store.read().allows(domain) ? "allowed" : "not allowed"));
     }
 
-    private Confirmation addAuthority(Request request) throws ConsoleException, IOException {
+    private Confirmation addAuthority(ConsoleRequest request) throws ConsoleException, IOException {
         String name = request.argument(0);
         if (!name.matches("[A-Za-z0-9._-]{1,64}")) {
             throw new ConsoleException("the name of a CA has 1 to 64 letters, digits, dots, hyphens and underscores");
@@ -330,7 +334,7 @@ final class FederationCommands {
                 .toList());
     }
 
-    private Confirmation removeAuthority(Request request) throws ConsoleException {
+    private Confirmation removeAuthority(ConsoleRequest request) throws ConsoleException {
         String name = request.argument(0);
         if (!store.read().authorities().containsKey(name)) {
             throw new ConsoleException(
@@ -340,7 +344,7 @@ final class FederationCommands {
         return Confirmation.of("the CA " + name + " is removed; other servers must authenticate again");
     }
 
-    private Confirmation networks(Request request) throws ConsoleException {
+    private Confirmation networks(ConsoleRequest request) throws ConsoleException {
         List<IpNetwork> networks;
         try {
             networks = request.isNone()
@@ -358,7 +362,7 @@ final class FederationCommands {
                 + (networks.isEmpty() ? " only" : " and in " + String.join(" ", request.arguments())));
     }
 
-    private Confirmation outbound(Request request) throws ConsoleException {
+    private Confirmation outbound(ConsoleRequest request) throws ConsoleException {
         boolean edge = request.argument(0).equalsIgnoreCase("edge");
         if (!edge && !request.argument(0).equalsIgnoreCase("direct")) {
             throw new ConsoleException("\"" + request.argument(0) + "\" is not a path; use direct or edge");
@@ -374,14 +378,14 @@ final class FederationCommands {
                         : "the nodes connect to other servers directly");
     }
 
-    private List<Map.Entry<FederationLimit, Integer>> limits(Request request) {
+    private List<Map.Entry<FederationLimit, Integer>> limits(ConsoleRequest request) {
         FederationPolicy policy = show(request);
         return Arrays.stream(FederationLimit.values())
                 .map(limit -> Map.entry(limit, policy.limit(limit)))
                 .toList();
     }
 
-    private Confirmation limit(Request request) throws ConsoleException {
+    private Confirmation limit(ConsoleRequest request) throws ConsoleException {
         FederationLimit limit = FederationLimit.of(request.argument(0));
         if (limit == null) {
             throw new ConsoleException(

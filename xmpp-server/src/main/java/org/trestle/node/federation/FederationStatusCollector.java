@@ -14,7 +14,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.federation.FederationControl;
+import org.trestle.xmpp.federation.FederationAdminOperations;
 import org.trestle.xmpp.federation.FederationStatus;
 import org.trestle.xmpp.federation.connect.ConnectionStepResult;
 import org.trestle.xmpp.federation.link.LinkStatus;
@@ -75,10 +75,10 @@ final class FederationStatusCollector {
 
     private final ClusterQuery query;
 
-    FederationStatusCollector(Cluster cluster, Supplier<@Nullable FederationControl> local) {
+    FederationStatusCollector(Cluster cluster, Supplier<@Nullable FederationAdminOperations> local) {
         this.query = new ClusterQuery(cluster);
         query.register(SUBJECT, ignored -> {
-            FederationControl federation = local.get();
+            FederationAdminOperations federation = local.get();
             return federation == null
                     ? CompletableFuture.completedFuture(List.of())
                     : federation.status().thenApply(FederationStatusCollector::rows);

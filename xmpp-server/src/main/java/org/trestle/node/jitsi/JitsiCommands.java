@@ -13,29 +13,29 @@ import org.trestle.auth.callbridge.Secret;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.console.Subsystem;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.turn.TurnControl;
+import org.trestle.node.turn.TurnAdminOperations;
 import org.trestle.node.xmpp.DomainCommands;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
 import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
 import org.trestle.xmpp.feature.muc.store.MucServiceDomains;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /**
  * The {@code xmpp jitsi} commands, which create the domains, MUC services and accounts that Jitsi Meet needs, for the
  * whole cluster.
  */
-public final class JitsiCommands implements Capability {
+public final class JitsiCommands implements Subsystem {
     /** Selects the domain names that Jitsi's Docker images use. */
     private static final String DOCKER = "--docker";
 
@@ -74,16 +74,16 @@ public final class JitsiCommands implements Capability {
     private final Cluster cluster;
     private final Accounts accounts;
     private final CallBridges callBridges;
-    private final SharedSettings settings;
-    private final TurnControl turn;
+    private final ClusterWideSettingsStore settings;
+    private final TurnAdminOperations turn;
     private final SecureRandom random;
 
     public JitsiCommands(
             Cluster cluster,
             Accounts accounts,
             CallBridges callBridges,
-            SharedSettings settings,
-            TurnControl turn,
+            ClusterWideSettingsStore settings,
+            TurnAdminOperations turn,
             SecureRandom random) {
         this.cluster = cluster;
         this.accounts = accounts;
@@ -133,7 +133,7 @@ public final class JitsiCommands implements Capability {
                         JitsiCommands::status));
     }
 
-    private EnableResult enable(Request request) throws ConsoleException {
+    private EnableResult enable(ConsoleRequest request) throws ConsoleException {
         String domain = DomainCommands.hostName(request.argument(0));
         JitsiInstallation installation = JitsiInstallation.of(domain, request.has(DOCKER));
         JitsiInstallation before = JitsiInstallations.of(cluster.tables(), domain);
@@ -160,11 +160,11 @@ public final class JitsiCommands implements Capability {
         if (passwords) {
             DomainCommands.checkNotCallBridgeAddress(callBridges, settings, installation.guests());
             logins.add(installation.guests());
-            Setting.anonymous(installation.guests()).put(change, true);
+            ClusterWideSetting.anonymous(installation.guests()).put(change, true);
             MucServiceDomains.put(change, "conference." + installation.guests(), false);
         }
         settings.serve(change, logins);
-        Setting.anonymous(domain).put(change, passwords ? null : true);
+        ClusterWideSetting.anonymous(domain).put(change, passwords ? null : true);
         roomsOf(installation)
                 .forEach(each -> MucServiceDomains.put(
                         change, each, each.equals(installation.rooms()) || each.equals(installation.breweries())));
@@ -227,16 +227,16 @@ public final class JitsiCommands implements Capability {
                 .toString();
     }
 
-    private Confirmation disable(Request request) throws ConsoleException {
+    private Confirmation disable(ConsoleRequest request) throws ConsoleException {
         String domain = DomainCommands.canonical(request.argument(0));
         JitsiInstallation installation = JitsiInstallations.of(cluster.tables(), domain);
         if (installation == null) {
             return Confirmation.of("Jitsi Meet is not set up for " + domain + "; nothing was changed");
         }
         Change.Builder change = Change.of().delete(JitsiInstallations.TABLE, domain);
-        Setting.anonymous(domain).put(change, null);
+        ClusterWideSetting.anonymous(domain).put(change, null);
         if (settings.anonymous(installation.guests())) {
-            Setting.anonymous(installation.guests()).put(change, null);
+            ClusterWideSetting.anonymous(installation.guests()).put(change, null);
             MucServiceDomains.put(change, "conference." + installation.guests(), null);
         }
         TokenSettings.put(change, domain, null);
@@ -248,7 +248,7 @@ public final class JitsiCommands implements Capability {
                         + " are still served, with their accounts; \"xmpp multi_domain del\" removes them");
     }
 
-    private List<JitsiReport> status(Request request) {
+    private List<JitsiReport> status(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
         boolean relays = !turn.relays().isEmpty();
         return JitsiInstallations.all(cluster.tables()).stream()

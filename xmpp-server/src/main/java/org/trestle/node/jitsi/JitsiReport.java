@@ -10,7 +10,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
 import org.trestle.xmpp.feature.muc.Rooms;
@@ -100,7 +100,7 @@ record JitsiReport(
             JitsiInstallation installation,
             Cluster cluster,
             Accounts accounts,
-            SharedSettings settings,
+            ClusterWideSettingsStore settings,
             boolean relays) {
         List<String> focus = cluster.directory().bindings(installation.focus().toString()).stream()
                 .map(binding -> node(cluster, binding.node()))

@@ -14,7 +14,7 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.SecretFileParser;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.xmpp.DomainCommands;
@@ -60,7 +60,7 @@ final class TokenCommands {
                         TokenCommands::disable));
     }
 
-    private Confirmation enable(Request request) throws ConsoleException, IOException {
+    private Confirmation enable(ConsoleRequest request) throws ConsoleException, IOException {
         String domain = DomainCommands.canonical(request.argument(0));
         if (JitsiInstallations.of(cluster.tables(), domain) == null) {
             throw new ConsoleException(
@@ -78,7 +78,7 @@ final class TokenCommands {
     }
 
     /** Builds the token settings. The kind of key is detected from its form: a URL, public keys, or a shared secret. */
-    private TokenSettings settings(Request request) throws ConsoleException, IOException {
+    private TokenSettings settings(ConsoleRequest request) throws ConsoleException, IOException {
         String issuer = request.argument(1);
         boolean guests = request.has(GUESTS);
         boolean tenants = request.has(TENANTS);
@@ -137,7 +137,7 @@ final class TokenCommands {
         return URL_START.matcher(text).lookingAt();
     }
 
-    private static String promptForSecret(Request request) throws ConsoleException, IOException {
+    private static String promptForSecret(ConsoleRequest request) throws ConsoleException, IOException {
         String secret;
         try {
             secret = request.terminal().secret("Enter token secret: ");
@@ -175,7 +175,7 @@ final class TokenCommands {
         }
     }
 
-    private Confirmation disable(Request request) throws ConsoleException {
+    private Confirmation disable(ConsoleRequest request) throws ConsoleException {
         String domain = DomainCommands.canonical(request.argument(0));
         if (TokenSettings.of(cluster.tables(), domain) == null) {
             return Confirmation.of(domain + " does not require tokens; nothing was changed");

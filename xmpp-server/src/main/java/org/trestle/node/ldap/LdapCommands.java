@@ -23,22 +23,22 @@ import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.PkiFile;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** The commands {@code xmpp ldap}, and the doctor's checks of the directories. */
-public final class LdapCommands implements Capability {
+public final class LdapCommands implements Subsystem {
     private static final int MAX_DIRECTORIES = 32;
     private static final int MAX_VALUE_CHARS = 64 << 10;
     private static final String FORCE = "--force";
@@ -117,16 +117,16 @@ public final class LdapCommands implements Capability {
     }
 
     @Override
-    public List<Finding> findings() throws ConsoleException {
+    public List<DiagnosticFinding> findings() throws ConsoleException {
         return checkAll().stream().flatMap(status -> status.findings().stream()).toList();
     }
 
     @Override
-    public Set<DiagnosedFunction> diagnosedFunctions() {
-        return Set.of(DiagnosedFunction.LOGINS);
+    public Set<HealthCheckCategory> diagnosedFunctions() {
+        return Set.of(HealthCheckCategory.LOGINS);
     }
 
-    private List<LdapStatus> status(Request request) throws ConsoleException {
+    private List<LdapStatus> status(ConsoleRequest request) throws ConsoleException {
         ReadBarrier.await(cluster, request);
         return checkAll();
     }
@@ -139,7 +139,7 @@ public final class LdapCommands implements Capability {
         return all;
     }
 
-    private Confirmation set(Request request) throws ConsoleException, IOException {
+    private Confirmation set(ConsoleRequest request) throws ConsoleException, IOException {
         LdapAccountWriter.await(cluster.tables().barrier());
         String domain = prepared(request.argument(0), CredentialNormalizer::domain);
         if (!domains.get().contains(domain)) {
@@ -182,7 +182,7 @@ public final class LdapCommands implements Capability {
     }
 
     /** Applies the options of a request to the stored values. */
-    private static Map<LdapOption, String> merge(Map<LdapOption, String> stored, Request request)
+    private static Map<LdapOption, String> merge(Map<LdapOption, String> stored, ConsoleRequest request)
             throws ConsoleException, IOException {
         Map<LdapOption, String> values = new HashMap<>(stored);
         for (LdapOption option : LdapOption.values()) {
@@ -232,7 +232,7 @@ public final class LdapCommands implements Capability {
         return pem.toString();
     }
 
-    private static void warnOfLocalAccounts(Request request, String domain, List<String> names) {
+    private static void warnOfLocalAccounts(ConsoleRequest request, String domain, List<String> names) {
         if (!names.isEmpty()) {
             request.progress("WARNING: these users have local accounts, which the directory does not control: "
                     + SyncPlan.abbreviate(names) + "; \"xmpp ldap sync " + domain
@@ -240,14 +240,14 @@ public final class LdapCommands implements Capability {
         }
     }
 
-    private Confirmation remove(Request request) throws ConsoleException {
+    private Confirmation remove(ConsoleRequest request) throws ConsoleException {
         String domain = configured(prepared(request.argument(0), CredentialNormalizer::domain));
         Await.appliedEverywhere(cluster, store.remove(domain));
         return Confirmation.of(domain
                 + " has no LDAP directory; its users keep their data, and can log in after \"xmpp user passwd\"");
     }
 
-    private LdapLoginReport test(Request request) throws ConsoleException, IOException {
+    private LdapLoginReport test(ConsoleRequest request) throws ConsoleException, IOException {
         String jid = prepared(request.argument(0), CredentialNormalizer::bareJid);
         String domain = configured(jid.substring(jid.indexOf('@') + 1));
         String password =
@@ -272,7 +272,7 @@ public final class LdapCommands implements Capability {
         return new LdapLoginReport(steps, false);
     }
 
-    private Confirmation sync(Request request) throws ConsoleException {
+    private Confirmation sync(ConsoleRequest request) throws ConsoleException {
         String domain = configured(prepared(request.argument(0), CredentialNormalizer::domain));
         Set<SyncPlan.Approval> approvals = APPROVALS.keySet().stream()
                 .filter(request::has)

@@ -53,7 +53,7 @@ final class LdapDomain {
     private final ProfileSync profiles;
     private final Object syncLock = new Object();
 
-    LdapDomain(LdapSettings settings, Cluster cluster, Accounts accounts, AccountVCards vcards, Timers timers)
+    LdapDomain(LdapSettings settings, Cluster cluster, Accounts accounts, AccountVCardUpdater vcards, Timers timers)
             throws LdapFailure {
         this.client = new LdapClient(settings, timers::now);
         this.cluster = cluster;

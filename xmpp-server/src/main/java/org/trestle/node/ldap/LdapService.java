@@ -63,7 +63,7 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
 
     private final Cluster cluster;
     private final Accounts accounts;
-    private final AccountVCards vcards;
+    private final AccountVCardUpdater vcards;
     private final Timers timers;
     private final LdapSettingsStore store;
     private final ExternalAccountStore links;
@@ -72,7 +72,7 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
     private volatile boolean closed;
 
     public LdapService(
-            Cluster cluster, Accounts accounts, AccountVCards vcards, Timers timers, MeterRegistry registry) {
+            Cluster cluster, Accounts accounts, AccountVCardUpdater vcards, Timers timers, MeterRegistry registry) {
         this.cluster = cluster;
         this.accounts = accounts;
         this.vcards = vcards;

@@ -7,8 +7,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ldap.LdapFailure;
 import org.trestle.auth.ldap.LdapSettings;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.shell.ConsoleException;
@@ -58,19 +58,19 @@ record LdapStatus(LdapSettings settings, @Nullable Integer users, List<String> s
     }
 
     /** Returns the findings for the doctor. */
-    List<Finding> findings() {
+    List<DiagnosticFinding> findings() {
         String subject = "the LDAP directory of " + settings.domain();
         if (users == null) {
-            return List.of(new Finding(
-                    Finding.Layer.LOGIN,
-                    Set.of(DiagnosedFunction.LOGINS),
+            return List.of(new DiagnosticFinding(
+                    DiagnosticFinding.Layer.LOGIN,
+                    Set.of(HealthCheckCategory.LOGINS),
                     subject + " cannot be used: " + String.join("; ", problems),
                     "start the directory, or correct its settings with \"xmpp ldap set " + settings.domain() + "\""));
         }
-        List<Finding> findings = new ArrayList<>(List.of(
-                Finding.verified(Finding.Layer.LOGIN, Set.of(), subject + " answers; users who may log in: " + users)));
-        problems.forEach(problem -> findings.add(new Finding(
-                Finding.Layer.LOGIN,
+        List<DiagnosticFinding> findings = new ArrayList<>(List.of(DiagnosticFinding.verified(
+                DiagnosticFinding.Layer.LOGIN, Set.of(), subject + " answers; users who may log in: " + users)));
+        problems.forEach(problem -> findings.add(new DiagnosticFinding(
+                DiagnosticFinding.Layer.LOGIN,
                 Set.of(),
                 subject + ": " + problem,
                 "correct the cause, and check again with \"xmpp ldap status\"")));

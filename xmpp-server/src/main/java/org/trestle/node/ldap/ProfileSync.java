@@ -15,9 +15,9 @@ import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.keys.Hmac;
 import org.trestle.auth.ldap.LdapFailure;
-import org.trestle.auth.ldap.LdapProfile;
 import org.trestle.auth.ldap.LdapSession;
 import org.trestle.auth.ldap.LdapUser;
+import org.trestle.auth.ldap.LdapUserProfile;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -43,7 +43,7 @@ final class ProfileSync {
     private static final Logger LOG = LoggerFactory.getLogger(ProfileSync.class);
 
     private final Tables tables;
-    private final AccountVCards vcards;
+    private final AccountVCardUpdater vcards;
     private final String domain;
 
     /**
@@ -52,7 +52,7 @@ final class ProfileSync {
      */
     private final Set<LdapUser> upToDate = new HashSet<>();
 
-    ProfileSync(Tables tables, AccountVCards vcards, String domain) {
+    ProfileSync(Tables tables, AccountVCardUpdater vcards, String domain) {
         this.tables = tables;
         this.vcards = vcards;
         this.domain = domain;
@@ -77,7 +77,7 @@ final class ProfileSync {
                 remaining++;
                 continue;
             }
-            LdapProfile profile = session.profile(user);
+            LdapUserProfile profile = session.profile(user);
             try {
                 if (profile != null) {
                     copy(BareJid.of(user.name(), domain), profile, copied);
@@ -94,7 +94,7 @@ final class ProfileSync {
         return remaining;
     }
 
-    private void copy(BareJid account, LdapProfile profile, @Nullable Row copied) throws ConsoleException {
+    private void copy(BareJid account, LdapUserProfile profile, @Nullable Row copied) throws ConsoleException {
         boolean hasPhoto = profile.photo().length > 0 && profile.photo().length <= MAX_PHOTO_BYTES;
         String names =
                 String.join("\n", account.toString(), profile.fullName(), profile.givenName(), profile.familyName());
@@ -120,7 +120,7 @@ final class ProfileSync {
                 Change.of().put(TABLE, account.toString(), summary).build()));
     }
 
-    private static Element properties(LdapProfile profile, boolean replacePhoto, boolean hasPhoto) {
+    private static Element properties(LdapUserProfile profile, boolean replacePhoto, boolean hasPhoto) {
         Element.Builder vcard = Element.of("vCard", VCARD)
                 .child("FN", profile.fullName())
                 .child(Element.of("N", VCARD)

@@ -16,7 +16,7 @@ import org.trestle.xmpp.xml.Element;
  * @param time when an offline message was stored
  */
 record AccountRecord(
-        DataKind kind,
+        MigratedRecordType kind,
         long digest,
         Element content,
         @Nullable ImportedPepNode node,

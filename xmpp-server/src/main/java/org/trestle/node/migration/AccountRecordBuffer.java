@@ -43,7 +43,13 @@ final class AccountRecordBuffer implements AutoCloseable {
                 services.content(MigrationDependencies.pool(2)));
     }
 
-    void add(BareJid account, DataKind kind, Element content, @Nullable ImportedPepNode node, String id, Instant time)
+    void add(
+            BareJid account,
+            MigratedRecordType kind,
+            Element content,
+            @Nullable ImportedPepNode node,
+            String id,
+            Instant time)
             throws ConsoleException {
         String identity = String.join(
                 "\0", kind.name(), MessageElementConverter.checkedXml(content), identity(node), id, time.toString());

@@ -51,7 +51,7 @@ final class AccountRecordWriter {
     private final MigrationReport report;
     private final BareJid account;
     private final ImportedRecordTracker ledger;
-    private final Map<DataKind, List<AccountRecord>> records = new EnumMap<>(DataKind.class);
+    private final Map<MigratedRecordType, List<AccountRecord>> records = new EnumMap<>(MigratedRecordType.class);
 
     AccountRecordWriter(Targets targets, MigrationReport report, BareJid account, List<AccountRecord> all)
             throws ConsoleException {
@@ -80,37 +80,40 @@ final class AccountRecordWriter {
      */
     void write() throws ConsoleException {
         writeRoster();
-        List<AccountRecord> blocked = of(DataKind.BLOCKED_ADDRESSES);
+        List<AccountRecord> blocked = of(MigratedRecordType.BLOCKED_ADDRESSES);
         if (!blocked.isEmpty()) {
             Set<Jid> jids = new LinkedHashSet<>();
             blocked.forEach(record -> jids.add(Jid.of(record.id())));
             store("the block list", blocked, targets.blockLists().block(account, jids));
         }
-        writeEach(DataKind.VCARDS, "the vCard", record -> targets.content().setVCard(account, record.content()));
         writeEach(
-                DataKind.PRIVATE_XML,
+                MigratedRecordType.VCARDS,
+                "the vCard",
+                record -> targets.content().setVCard(account, record.content()));
+        writeEach(
+                MigratedRecordType.PRIVATE_XML,
                 "a private XML element",
                 record -> targets.content().putPrivateXml(account, record.content()));
         writeNodes();
         writeEach(
-                DataKind.ARCHIVE_PREFERENCES,
+                MigratedRecordType.ARCHIVE_PREFERENCES,
                 "the archive preferences",
                 record -> targets.preferences().put(account, record.content()));
         writeEach(
-                DataKind.OFFLINE_MESSAGES,
+                MigratedRecordType.OFFLINE_MESSAGES,
                 "an offline message",
                 record -> targets.offline()
                         .add(account, MessageElementConverter.message(record.content(), account), record.time()));
         ledger.save();
     }
 
-    private List<AccountRecord> of(DataKind... kinds) {
+    private List<AccountRecord> of(MigratedRecordType... kinds) {
         return Arrays.stream(kinds)
                 .flatMap(kind -> records.getOrDefault(kind, List.of()).stream())
                 .toList();
     }
 
-    private void writeEach(DataKind kind, String what, Function<AccountRecord, CompletionStage<?>> write)
+    private void writeEach(MigratedRecordType kind, String what, Function<AccountRecord, CompletionStage<?>> write)
             throws ConsoleException {
         for (AccountRecord record : of(kind)) {
             store(what, List.of(record), write.apply(record));
@@ -118,7 +121,7 @@ final class AccountRecordWriter {
     }
 
     private void writeRoster() throws ConsoleException {
-        List<AccountRecord> entries = of(DataKind.CONTACTS, DataKind.SUBSCRIPTION_REQUESTS);
+        List<AccountRecord> entries = of(MigratedRecordType.CONTACTS, MigratedRecordType.SUBSCRIPTION_REQUESTS);
         if (entries.isEmpty()) {
             return;
         }
@@ -134,7 +137,9 @@ final class AccountRecordWriter {
                 imported(entry);
             } else {
                 report.skipped(
-                        "the contact " + entry.content().attribute(entry.kind() == DataKind.CONTACTS ? "jid" : "from")
+                        "the contact "
+                                + entry.content()
+                                        .attribute(entry.kind() == MigratedRecordType.CONTACTS ? "jid" : "from")
                                 + " of " + account,
                         reason);
             }
@@ -143,20 +148,20 @@ final class AccountRecordWriter {
 
     private void writeNodes() throws ConsoleException {
         Map<String, List<AccountRecord>> byNode = new LinkedHashMap<>();
-        for (AccountRecord record : of(DataKind.PEP_NODES, DataKind.PEP_ITEMS)) {
+        for (AccountRecord record : of(MigratedRecordType.PEP_NODES, MigratedRecordType.PEP_ITEMS)) {
             byNode.computeIfAbsent(Objects.requireNonNull(record.node()).name(), name -> new ArrayList<>())
                     .add(record);
         }
         for (Map.Entry<String, List<AccountRecord>> node : byNode.entrySet()) {
             List<PublishedItem> items = node.getValue().stream()
-                    .filter(record -> record.kind() == DataKind.PEP_ITEMS)
+                    .filter(record -> record.kind() == MigratedRecordType.PEP_ITEMS)
                     .map(record -> new PublishedItem(record.id(), account, 0, record.content()))
                     .toList();
             AccountRecord first = node.getValue().get(0);
             store(
                     "the PEP node " + node.getKey(),
                     node.getValue(),
-                    first.kind() == DataKind.PEP_NODES
+                    first.kind() == MigratedRecordType.PEP_NODES
                             ? putNode(first, items)
                             : targets.content().putItems(account, node.getKey(), items));
         }

@@ -11,7 +11,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.node.console.Await;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.store.ArchiveEntry;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.Store;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.StoreWrite;
@@ -61,7 +61,7 @@ final class ArchiveImport {
                 new Element(element.namespace(), element.name(), element.attributes(), content), account);
         Jid peer = Objects.requireNonNull(message.from()).bare().equals(account) ? message.to() : message.from();
         return new StoreOperation.Import(
-                new ArchiveEntry(ArchiveName.messagesOf(account.toString()), String.valueOf(peer)),
+                new ArchiveEntry(ArchiveIdentifier.messagesOf(account.toString()), String.valueOf(peer)),
                 id,
                 time.toEpochMilli(),
                 ArchivePayload.encode(message));

@@ -13,10 +13,10 @@ import java.util.stream.Stream;
 import org.trestle.auth.accounts.Account;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.node.console.Await;
-import org.trestle.node.migration.source.ImportElements;
+import org.trestle.node.migration.source.ImportXmlElements;
 import org.trestle.node.migration.xep0227.Xep0227Source;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
@@ -77,24 +77,27 @@ final class Exporter {
         for (ScramKey key : services.credentials().keys(account.toString())) {
             write(credentials(key));
         }
-        section(DataKind.CONTACTS, Element.of("query", ImportElements.ROSTER), rosters.items(account));
-        each(DataKind.SUBSCRIPTION_REQUESTS, rosters.requests(account));
+        section(MigratedRecordType.CONTACTS, Element.of("query", ImportXmlElements.ROSTER), rosters.items(account));
+        each(MigratedRecordType.SUBSCRIPTION_REQUESTS, rosters.requests(account));
         blockList(account);
-        each(DataKind.VCARDS, await(content.vCard(account)).stream().toList());
-        section(DataKind.PRIVATE_XML, Element.of("query", "jabber:iq:private"), await(content.privateXml(account)));
+        each(MigratedRecordType.VCARDS, await(content.vCard(account)).stream().toList());
+        section(
+                MigratedRecordType.PRIVATE_XML,
+                Element.of("query", "jabber:iq:private"),
+                await(content.privateXml(account)));
         nodes(await(content.nodes(account)));
         each(
-                DataKind.ARCHIVE_PREFERENCES,
+                MigratedRecordType.ARCHIVE_PREFERENCES,
                 Stream.ofNullable(services.archivePreferences().get(account)).toList());
         section(
-                DataKind.OFFLINE_MESSAGES,
+                MigratedRecordType.OFFLINE_MESSAGES,
                 Element.of("offline-messages", Xep0227Source.NAMESPACE),
                 services.offlineMessages().messages(account).stream()
                         .map(MessageElementConverter::element)
                         .toList());
         archive(account);
         out.write("</user>\n");
-        report.add(DataKind.ACCOUNTS, 1);
+        report.add(MigratedRecordType.ACCOUNTS, 1);
         report.progress();
     }
 
@@ -131,7 +134,7 @@ final class Exporter {
                             .build())
                     .child(list.build())
                     .build());
-            report.add(DataKind.BLOCKED_ADDRESSES, order);
+            report.add(MigratedRecordType.BLOCKED_ADDRESSES, order);
         }
     }
 
@@ -158,11 +161,11 @@ final class Exporter {
             Element.Builder items = Element.of("items", PUBSUB).attribute("node", node.name());
             each.items().forEach(item -> items.child(item.element(PUBSUB, node, true)));
             published.child(items.build());
-            report.add(DataKind.PEP_ITEMS, each.items().size());
+            report.add(MigratedRecordType.PEP_ITEMS, each.items().size());
         }
         write(owner.build());
         write(published.build());
-        report.add(DataKind.PEP_NODES, nodes.size());
+        report.add(MigratedRecordType.PEP_NODES, nodes.size());
     }
 
     private static Element member(String name, Jid jid, String state) {
@@ -174,33 +177,33 @@ final class Exporter {
 
     private void archive(BareJid account) throws IOException, ConsoleException {
         out.write("<archive xmlns='" + Xep0227Source.ARCHIVE + "'>\n");
-        ArchiveQuery.Builder query =
-                ArchiveQuery.of(ArchiveName.messagesOf(account.toString())).max(ArchiveQuery.MAX_RECORDS);
+        ArchiveQuery.Builder query = ArchiveQuery.of(ArchiveIdentifier.messagesOf(account.toString()))
+                .max(ArchiveQuery.MAX_RECORDS);
         ArchivePage page;
         do {
             page = await(services.store().query(query.build()));
             for (ArchiveRecord record : page.records()) {
                 Element forwarded = Element.of("forwarded", "urn:xmpp:forward:0")
-                        .child(Element.of("delay", ImportElements.DELAY)
+                        .child(Element.of("delay", ImportXmlElements.DELAY)
                                 .attribute(
                                         "stamp",
                                         Instant.ofEpochMilli(record.time()).toString())
                                 .build())
                         .child(MessageElementConverter.element(ArchivePayload.decode(record.payload())))
                         .build();
-                write(Element.of("result", ImportElements.MAM)
+                write(Element.of("result", ImportXmlElements.MAM)
                         .attribute("id", record.id())
                         .child(forwarded)
                         .build());
                 query.pageAfter(record.id());
             }
-            report.add(DataKind.ARCHIVED_MESSAGES, page.records().size());
+            report.add(MigratedRecordType.ARCHIVED_MESSAGES, page.records().size());
             report.progress();
         } while (!page.complete());
         out.write("</archive>\n");
     }
 
-    private void section(DataKind kind, Element.Builder parent, List<Element> children) throws IOException {
+    private void section(MigratedRecordType kind, Element.Builder parent, List<Element> children) throws IOException {
         if (!children.isEmpty()) {
             children.forEach(parent::child);
             write(parent.build());
@@ -208,7 +211,7 @@ final class Exporter {
         }
     }
 
-    private void each(DataKind kind, List<Element> elements) throws IOException {
+    private void each(MigratedRecordType kind, List<Element> elements) throws IOException {
         for (Element element : elements) {
             write(element);
         }

@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import org.trestle.node.console.FileResult;
+import org.trestle.node.console.CommandFileResult;
 import org.trestle.node.migration.ejabberd.EjabberdSqlSource;
 import org.trestle.node.migration.ejabberd.MnesiaDumpSource;
 import org.trestle.node.migration.prosody.ProsodySource;
@@ -42,8 +42,9 @@ final class ImportFormats {
         if (start.startsWith("{tables,")) {
             return new MnesiaDumpSource(files, name);
         }
-        throw new ConsoleException(
-                FileResult.name(name) + (start.isEmpty() ? " is empty; " : " has an unknown format; ") + FORMATS);
+        throw new ConsoleException(CommandFileResult.name(name)
+                + (start.isEmpty() ? " is empty; " : " has an unknown format; ")
+                + FORMATS);
     }
 
     /** Returns the printable ASCII characters at the start of a file, which are the same in UTF-8 and UTF-16. */

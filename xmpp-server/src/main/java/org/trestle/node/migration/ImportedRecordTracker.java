@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.UUID;
 import org.trestle.node.console.Await;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.store.KeyQuery;
-import org.trestle.store.KeyedRecord;
+import org.trestle.store.KeyValueQuery;
+import org.trestle.store.KeyValueRecord;
 import org.trestle.store.Store;
 import org.trestle.xmpp.jid.BareJid;
 
@@ -29,7 +29,7 @@ final class ImportedRecordTracker {
     ImportedRecordTracker(Store store, BareJid account) throws ConsoleException {
         this.store = store;
         this.owner = account.toString();
-        KeyedRecord stored = Await.done(store.read(KeyQuery.key(owner, KEY)), Await.CHANGE_TIMEOUT)
+        KeyValueRecord stored = Await.done(store.read(KeyValueQuery.key(owner, KEY)), Await.CHANGE_TIMEOUT)
                 .get(KEY);
         ByteBuffer bytes = ByteBuffer.wrap(stored == null ? new byte[0] : stored.value());
         while (bytes.remaining() >= Long.BYTES) {

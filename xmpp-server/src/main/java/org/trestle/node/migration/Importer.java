@@ -123,7 +123,7 @@ final class Importer implements ImportSink, AutoCloseable {
                     || (dryRun && !previewed.add(result.jid()))) {
                 report.alreadyPresent();
             } else {
-                report.add(DataKind.ACCOUNTS, 1);
+                report.add(MigratedRecordType.ACCOUNTS, 1);
                 if (entries.get(i).password() == null && entries.get(i).keys().isEmpty()) {
                     skipped("the password of " + result.jid(), "the input has none; set one with \"xmpp user passwd\"");
                 }
@@ -143,11 +143,12 @@ final class Importer implements ImportSink, AutoCloseable {
         return known;
     }
 
-    private void add(BareJid account, DataKind kind, Element content) throws ConsoleException {
+    private void add(BareJid account, MigratedRecordType kind, Element content) throws ConsoleException {
         add(account, kind, content, null, "");
     }
 
-    private void add(BareJid account, DataKind kind, Element content, @Nullable ImportedPepNode node, String id)
+    private void add(
+            BareJid account, MigratedRecordType kind, Element content, @Nullable ImportedPepNode node, String id)
             throws ConsoleException {
         if (!XmlWriter.isLegal(id) || (node != null && !XmlWriter.isLegal(node.name()))) {
             throw new IllegalArgumentException("a name has a control character");
@@ -167,19 +168,19 @@ final class Importer implements ImportSink, AutoCloseable {
         if (!item.name().equals("item")) {
             throw new IllegalArgumentException("a roster consists of items");
         }
-        add(account, DataKind.CONTACTS, item);
+        add(account, MigratedRecordType.CONTACTS, item);
     }
 
     @Override
     public void subscriptionRequest(BareJid account, Element presence) throws ConsoleException {
-        add(account, DataKind.SUBSCRIPTION_REQUESTS, presence);
+        add(account, MigratedRecordType.SUBSCRIPTION_REQUESTS, presence);
     }
 
     @Override
     public void blocked(BareJid account, Jid jid) throws ConsoleException {
         add(
                 account,
-                DataKind.BLOCKED_ADDRESSES,
+                MigratedRecordType.BLOCKED_ADDRESSES,
                 Element.of("item", "urn:xmpp:blocking").build(),
                 null,
                 jid.toString());
@@ -187,12 +188,12 @@ final class Importer implements ImportSink, AutoCloseable {
 
     @Override
     public void vCard(BareJid account, Element vCard) throws ConsoleException {
-        add(account, DataKind.VCARDS, vCard);
+        add(account, MigratedRecordType.VCARDS, vCard);
     }
 
     @Override
     public void privateXml(BareJid account, Element element) throws ConsoleException {
-        add(account, DataKind.PRIVATE_XML, element);
+        add(account, MigratedRecordType.PRIVATE_XML, element);
     }
 
     @Override
@@ -211,7 +212,7 @@ final class Importer implements ImportSink, AutoCloseable {
         });
         add(
                 account,
-                DataKind.PEP_NODES,
+                MigratedRecordType.PEP_NODES,
                 DataForm.of(DataForm.Type.SUBMIT, PubSubNamespaces.NODE_CONFIG, null, null, fields)
                         .element(),
                 node,
@@ -226,19 +227,24 @@ final class Importer implements ImportSink, AutoCloseable {
 
     @Override
     public void pepItem(BareJid account, String node, String id, Element payload) throws ConsoleException {
-        add(account, DataKind.PEP_ITEMS, payload, new ImportedPepNode(node, Map.of(), Map.of(), List.of()), id);
+        add(
+                account,
+                MigratedRecordType.PEP_ITEMS,
+                payload,
+                new ImportedPepNode(node, Map.of(), Map.of(), List.of()),
+                id);
     }
 
     @Override
     public void archivePreferences(BareJid account, Element preferences) throws ConsoleException {
-        add(account, DataKind.ARCHIVE_PREFERENCES, preferences);
+        add(account, MigratedRecordType.ARCHIVE_PREFERENCES, preferences);
     }
 
     @Override
     public void archivedMessage(BareJid account, String id, Instant time, Element message) throws ConsoleException {
         if (exists(account)) {
             archives.add(ArchiveImport.personal(account, id, time, message));
-            report.add(DataKind.ARCHIVED_MESSAGES, 1);
+            report.add(MigratedRecordType.ARCHIVED_MESSAGES, 1);
         }
     }
 
@@ -247,7 +253,7 @@ final class Importer implements ImportSink, AutoCloseable {
         // Convert the message now only to validate it, so that an error is reported with its position in the input.
         MessageElementConverter.message(message, account);
         if (exists(account)) {
-            records.add(account, DataKind.OFFLINE_MESSAGES, message, null, "", time);
+            records.add(account, MigratedRecordType.OFFLINE_MESSAGES, message, null, "", time);
         }
     }
 
@@ -257,7 +263,7 @@ final class Importer implements ImportSink, AutoCloseable {
             throws ConsoleException {
         if (isKnown(room, rooms.contains(room))) {
             archives.add(rooms.message(room, id, time, nickname, sender, message));
-            report.add(DataKind.ROOM_MESSAGES, 1);
+            report.add(MigratedRecordType.ROOM_MESSAGES, 1);
         }
     }
 

@@ -11,11 +11,11 @@ import java.util.concurrent.Semaphore;
 import java.util.zip.ZipException;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.CommandFileResult;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.FileResult;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.migration.source.DamagedInputException;
 import org.trestle.node.migration.source.ImportSource;
 import org.trestle.node.migration.source.InputFiles;
@@ -24,7 +24,7 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.UnusableFileException;
 
 /** The commands {@code xmpp import} and {@code xmpp export}. A node runs one of them at a time, which bounds their memory and threads. */
-public final class MigrationCommands implements Capability {
+public final class MigrationCommands implements Subsystem {
     private static final String REPEAT =
             "Repeat the import afterwards: it keeps what is already imported, and creates no duplicates.";
 
@@ -72,7 +72,7 @@ public final class MigrationCommands implements Capability {
         }
     }
 
-    private MigrationReport importData(Request request) throws ConsoleException, IOException {
+    private MigrationReport importData(ConsoleRequest request) throws ConsoleException, IOException {
         boolean dryRun = request.has("--dry-run");
         String domain = Objects.requireNonNullElse(
                 request.option("--domain"),
@@ -96,7 +96,7 @@ public final class MigrationCommands implements Capability {
         } catch (DamagedInputException | UnusableFileException | ZipException damaged) {
             String file = request.argument(0);
             String cause = MigrationReport.printable(
-                    String.valueOf(damaged.getMessage()).replace(file, FileResult.name(file)));
+                    String.valueOf(damaged.getMessage()).replace(file, CommandFileResult.name(file)));
             throw new ConsoleException(
                     "the input cannot be read: " + cause + ". Repair the file or export it again. "
                             + (dryRun ? "Nothing was changed." : REPEAT),
@@ -106,7 +106,7 @@ public final class MigrationCommands implements Capability {
         }
     }
 
-    private MigrationReport exportData(Request request) throws ConsoleException, IOException {
+    private MigrationReport exportData(ConsoleRequest request) throws ConsoleException, IOException {
         MigrationReport report = new MigrationReport(request);
         begin();
         try (AtomicFileOutputStream file = request.terminal().create(request.argument(0), request.has("--force"))) {
@@ -114,7 +114,7 @@ public final class MigrationCommands implements Capability {
             Writer out = new BufferedWriter(new OutputStreamWriter(file, StandardCharsets.UTF_8));
             new Exporter(services, report, out).run();
             out.flush();
-            return report.finish("exported to " + FileResult.name(file.finish())
+            return report.finish("exported to " + CommandFileResult.name(file.finish())
                     + ", which contains password hashes and private messages but no rooms");
         } finally {
             running.release();

@@ -10,7 +10,7 @@ import org.trestle.auth.accounts.AccountImportExport;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.store.Store;
 import org.trestle.xmpp.feature.blocking.BlockListImportExport;
 import org.trestle.xmpp.feature.mam.ArchivePrefsImportExport;
@@ -21,7 +21,12 @@ import org.trestle.xmpp.feature.roster.RosterImportExport;
 
 /** The parts of a node that an import writes to and an export reads from. */
 public record MigrationDependencies(
-        Cluster cluster, Accounts accounts, SharedSettings settings, Store store, Timers timers, SecureRandom random) {
+        Cluster cluster,
+        Accounts accounts,
+        ClusterWideSettingsStore settings,
+        Store store,
+        Timers timers,
+        SecureRandom random) {
 
     AccountImportExport credentials() {
         return accounts.transfer(cluster::level);

@@ -9,9 +9,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.console.Request;
 import org.trestle.node.shell.ConsoleException;
 
 /** Counts the records of an import or export, shows its progress, and reports what it skips. Thread-safe. */
@@ -28,8 +28,8 @@ final class MigrationReport {
     private static final int MAX_LINE_CHARS = 500;
     private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}]");
 
-    private final Request request;
-    private final Map<DataKind, Long> counts = new ConcurrentHashMap<>();
+    private final ConsoleRequest request;
+    private final Map<MigratedRecordType, Long> counts = new ConcurrentHashMap<>();
     private final AtomicLong existing = new AtomicLong();
     private final AtomicLong skipped = new AtomicLong();
     private final List<String> listed = new CopyOnWriteArrayList<>();
@@ -40,14 +40,14 @@ final class MigrationReport {
     private volatile String summary = "";
     private long lastProgressNanos = System.nanoTime();
 
-    MigrationReport(Request request) {
+    MigrationReport(ConsoleRequest request) {
         this.request = request;
     }
 
     private static OutputFields<MigrationReport> fields() {
         OutputFields<MigrationReport> fields = OutputFields.<MigrationReport>of()
                 .with("Result", "result", OutputSchema.TEXT, report -> report.summary);
-        for (DataKind kind : DataKind.values()) {
+        for (MigratedRecordType kind : MigratedRecordType.values()) {
             fields = fields.with(kind.label(), kind.jsonName(), OutputSchema.NUMBER, report -> report.count(kind));
         }
         return fields.with("Already present", "already_present", OutputSchema.NUMBER, report -> report.existing.get())
@@ -55,11 +55,11 @@ final class MigrationReport {
                 .with("skipped_records", OutputSchema.list(OutputSchema.TEXT), report -> List.copyOf(report.listed));
     }
 
-    void add(DataKind kind, int records) {
+    void add(MigratedRecordType kind, int records) {
         counts.merge(kind, (long) records, Long::sum);
     }
 
-    long count(DataKind kind) {
+    long count(MigratedRecordType kind) {
         return counts.getOrDefault(kind, 0L);
     }
 
@@ -88,9 +88,11 @@ final class MigrationReport {
         }
         if (System.nanoTime() - lastProgressNanos >= PROGRESS_INTERVAL.toNanos()) {
             lastProgressNanos = System.nanoTime();
-            print(count(DataKind.ACCOUNTS) + " accounts, " + count(DataKind.CONTACTS) + " contacts, "
-                    + count(DataKind.PEP_ITEMS) + " PEP items and "
-                    + (count(DataKind.ARCHIVED_MESSAGES) + count(DataKind.ROOM_MESSAGES)) + " messages so far");
+            print(count(MigratedRecordType.ACCOUNTS) + " accounts, " + count(MigratedRecordType.CONTACTS)
+                    + " contacts, "
+                    + count(MigratedRecordType.PEP_ITEMS) + " PEP items and "
+                    + (count(MigratedRecordType.ARCHIVED_MESSAGES) + count(MigratedRecordType.ROOM_MESSAGES))
+                    + " messages so far");
         }
     }
 

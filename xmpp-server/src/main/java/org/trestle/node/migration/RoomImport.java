@@ -56,7 +56,7 @@ final class RoomImport {
         if (room == null) {
             room = convert(imported);
             create(imported, room);
-            report.add(DataKind.ROOMS, 1);
+            report.add(MigratedRecordType.ROOMS, 1);
         } else if (isSameRoom(room, imported)) {
             report.alreadyPresent();
         } else {

@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.trestle.net.ServerIdentity;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.shell.Utf8Input;
 
@@ -22,7 +22,7 @@ record CertificateSourceFiles(List<PkiFile> files) {
      * Returns the paths of the key and certificate files, so that the node can watch them for renewals. Warns the
      * operator if this node cannot read one of them.
      */
-    static List<String> sources(Request request, List<PkiFile> files) {
+    static List<String> sources(ConsoleRequest request, List<PkiFile> files) {
         List<String> sources = new ArrayList<>();
         for (PkiFile file : files) {
             String path = file.path();
@@ -66,7 +66,7 @@ record CertificateSourceFiles(List<PkiFile> files) {
 
     /** Builds the server's key and certificate chain from these files. Error messages contain the files' full paths. */
     ServerIdentity identity(Instant now) throws PkiException {
-        return IdentityFiles.read(files.get(0), files.get(1), files.size() > 2 ? files.get(2) : null, now);
+        return TlsIdentityFileReader.read(files.get(0), files.get(1), files.size() > 2 ? files.get(2) : null, now);
     }
 
     boolean isInstalled(LocalNodeSettings.Certificate installed) {

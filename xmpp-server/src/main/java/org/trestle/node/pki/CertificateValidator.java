@@ -7,7 +7,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerTls;
-import org.trestle.net.TrialHandshake;
+import org.trestle.net.TlsHandshakeSelfTest;
 import org.trestle.node.config.NodeConfig;
 
 /**
@@ -35,7 +35,7 @@ public record CertificateValidator(
      */
     public List<String> objections(ServerIdentity identity, @Nullable String domain, Instant now) {
         List<String> found = CertificateChecks.problems(identity, domain, now);
-        String failure = found.isEmpty() ? TrialHandshake.failure(identity, tls) : null;
+        String failure = found.isEmpty() ? TlsHandshakeSelfTest.failure(identity, tls) : null;
         return failure == null ? found : List.of("a trial handshake with it fails: " + failure);
     }
 

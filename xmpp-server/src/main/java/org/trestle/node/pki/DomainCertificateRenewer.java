@@ -9,12 +9,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.net.ServerIdentity;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.HostedDomain.NamedPem;
 import org.trestle.node.settings.LocalNodeSettings;
-import org.trestle.node.settings.SharedSettings;
 
 /**
  * Renews the certificates of additional domains from files on this node, and replicates them to all nodes. A
@@ -24,15 +24,18 @@ import org.trestle.node.settings.SharedSettings;
 public final class DomainCertificateRenewer {
     private static final Logger log = LoggerFactory.getLogger(DomainCertificateRenewer.class);
 
-    private final SharedSettings settings;
-    private final TaskMonitor replication;
+    private final ClusterWideSettingsStore settings;
+    private final BackgroundTaskHealth replication;
     private final CertificateValidator validator;
     private final Supplier<Instant> clock;
     private volatile List<CertificateProblem> problems = List.of();
 
     public DomainCertificateRenewer(
-            SharedSettings settings, CertificateValidator validator, Supplier<Instant> clock, MeterRegistry registry) {
-        this.replication = new TaskMonitor("domain-certificate-renewal", registry);
+            ClusterWideSettingsStore settings,
+            CertificateValidator validator,
+            Supplier<Instant> clock,
+            MeterRegistry registry) {
+        this.replication = new BackgroundTaskHealth("domain-certificate-renewal", registry);
         this.settings = settings;
         this.validator = validator;
         this.clock = clock;
@@ -56,7 +59,7 @@ public final class DomainCertificateRenewer {
     /** Parses the identity that the cluster stores for a domain. */
     public static ServerIdentity unpack(HostedDomain.Identity identity, Instant now) throws PkiException {
         NamedPem bundle = identity.bundle();
-        return IdentityFiles.read(
+        return TlsIdentityFileReader.read(
                 file(identity.key()), file(identity.certificate()), bundle == null ? null : file(bundle), now);
     }
 
@@ -110,7 +113,8 @@ public final class DomainCertificateRenewer {
             }
             return null;
         } catch (PkiException unusable) {
-            return IdentitySource.notRenewed(domain + "'s", domain, present, String.valueOf(unusable.getMessage()));
+            return TlsIdentityProvider.notRenewed(
+                    domain + "'s", domain, present, String.valueOf(unusable.getMessage()));
         }
     }
 

@@ -17,9 +17,9 @@ import org.trestle.net.ServerIdentity;
 import org.trestle.net.SniKeyManager;
 import org.trestle.node.config.HostName;
 import org.trestle.node.config.NodeConfig;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.LocalNodeSettings;
-import org.trestle.node.settings.SharedSettings;
 
 /**
  * Selects the certificates that the node presents. In order of precedence, it uses the one installed with {@code xmpp
@@ -32,11 +32,11 @@ public final class NodeCertificates {
     public static final String REMEDY = "install one that clients accept: \"xmpp certs <key> <crt> <bundle>\"";
 
     private final NodeConfig config;
-    private final SharedSettings settings;
+    private final ClusterWideSettingsStore settings;
     private final SelfSignedIdentityStore selfSigned;
     private final Issuer issuer;
     private final CertificateValidator validator;
-    private final IdentitySource source;
+    private final TlsIdentityProvider source;
     private final Supplier<Instant> clock;
     private final SniKeyManager keys;
     private final CertificateExpiryTracker expiry = new CertificateExpiryTracker();
@@ -63,7 +63,7 @@ public final class NodeCertificates {
     public NodeCertificates(
             NodeConfig config,
             PkiDirectory files,
-            SharedSettings settings,
+            ClusterWideSettingsStore settings,
             LocalNodeSettings state,
             Issuer issuer,
             Supplier<Instant> clock)
@@ -74,7 +74,7 @@ public final class NodeCertificates {
         this.clock = clock;
         this.selfSigned = new SelfSignedIdentityStore(config.data(), new SecureRandom());
         this.validator = CertificateValidator.of(config);
-        this.source = new IdentitySource(new IdentitySource.Dependencies(
+        this.source = new TlsIdentityProvider(new TlsIdentityProvider.Dependencies(
                 "the node's", "", files, config.tls(), this::withoutFiles, validator, clock));
         this.keys = new SniKeyManager(source.read(state.certificate()));
         activate(own());

@@ -9,21 +9,21 @@ import java.util.Arrays;
 import java.util.List;
 import org.bouncycastle.cert.X509CertificateHolder;
 import org.trestle.auth.ErrorCategory;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.console.Request;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.console.Subsystem;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.ConsoleException;
 
 /**
  * The {@code pki} commands, which manage keys, certificate signing requests and certificates in the node's {@code pki}
  * directory.
  */
-public final class PkiCommands implements Capability {
+public final class PkiCommands implements Subsystem {
     private static final String PASSWORD_FILE = "--password-file";
 
     private static final OutputFields<List<String>> FILES =
@@ -32,18 +32,18 @@ public final class PkiCommands implements Capability {
     private static final OutputFields<List<PkiObjectInfo>> OBJECTS =
             OutputFields.blocks("objects", PkiObjectInfo.FIELDS, "nothing");
 
-    private final SharedSettings settings;
+    private final ClusterWideSettingsStore settings;
     private final PkiFileResolver files;
     private final SecureRandom random = new SecureRandom();
 
-    public PkiCommands(SharedSettings settings, PkiFileResolver files) {
+    public PkiCommands(ClusterWideSettingsStore settings, PkiFileResolver files) {
         this.settings = settings;
         this.files = files;
     }
 
     /** The action of a {@code pki} command. Its PKI exceptions are converted to console errors. */
     private interface Step<R> {
-        R run(PkiCommands commands, Request request) throws PkiException, ConsoleException, IOException;
+        R run(PkiCommands commands, ConsoleRequest request) throws PkiException, ConsoleException, IOException;
     }
 
     @Override
@@ -120,7 +120,7 @@ public final class PkiCommands implements Capability {
         };
     }
 
-    private Confirmation csr(Request request) throws PkiException, ConsoleException {
+    private Confirmation csr(ConsoleRequest request) throws PkiException, ConsoleException {
         PkiDirectory area = files.area();
         String base = requireUnused(request.argument(0), ".key", ".csr");
         CertificateSubject subject = CertificateSubject.parse(
@@ -131,7 +131,7 @@ public final class PkiCommands implements Capability {
                 "created certificate request " + area.store(base + ".csr", PemText.write(created.request())));
     }
 
-    private Confirmation selfSigned(Request request) throws PkiException, ConsoleException {
+    private Confirmation selfSigned(ConsoleRequest request) throws PkiException, ConsoleException {
         PkiDirectory area = files.area();
         String base = requireUnused(request.argument(0), ".key", ".crt");
         List<String> attributes =
@@ -157,7 +157,7 @@ public final class PkiCommands implements Capability {
         return base;
     }
 
-    private Confirmation unlock(Request request) throws PkiException, ConsoleException, IOException {
+    private Confirmation unlock(ConsoleRequest request) throws PkiException, ConsoleException, IOException {
         PkiFile file = files.find(request.terminal(), request.argument(0));
         String name = EncryptedKeys.unlockedName(file, EncryptedKeys.KEY);
         if (name == null) {
@@ -205,7 +205,7 @@ public final class PkiCommands implements Capability {
         lines.add(what + area.store(name, content));
     }
 
-    private List<PkiObjectInfo> inspect(Request request) throws PkiException, ConsoleException, IOException {
+    private List<PkiObjectInfo> inspect(ConsoleRequest request) throws PkiException, ConsoleException, IOException {
         PkiFile file = files.find(request.terminal(), request.argument(0));
         List<PkiObjectInfo> blocks = new ArrayList<>();
         for (Object object : file.objects()) {
@@ -221,14 +221,14 @@ public final class PkiCommands implements Capability {
         return blocks;
     }
 
-    private Confirmation match(Request request) throws PkiException, ConsoleException, IOException {
+    private Confirmation match(ConsoleRequest request) throws PkiException, ConsoleException, IOException {
         PkiFile key = files.find(request.terminal(), request.argument(0));
         PkiFile certificate = files.find(request.terminal(), request.argument(1));
-        IdentityFiles.ofKey(key, certificate, null);
+        TlsIdentityFileReader.ofKey(key, certificate, null);
         return Confirmation.of("Key and certificate pair match");
     }
 
-    private Confirmation verify(Request request) throws PkiException, ConsoleException, IOException {
+    private Confirmation verify(ConsoleRequest request) throws PkiException, ConsoleException, IOException {
         PkiFile file = files.find(request.terminal(), request.argument(0));
         PkiFile bundle = files.find(request.terminal(), request.argument(1));
         List<X509Certificate> chain = file.readable();

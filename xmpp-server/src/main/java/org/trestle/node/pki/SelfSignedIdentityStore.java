@@ -45,7 +45,7 @@ public final class SelfSignedIdentityStore {
         Path key = directory.resolve("self.key");
         Path certificate = directory.resolve("self.crt");
         if (Files.exists(key) && Files.exists(certificate)) {
-            ServerIdentity present = IdentityFiles.read(PkiFile.of(key), PkiFile.of(certificate), null, now);
+            ServerIdentity present = TlsIdentityFileReader.read(PkiFile.of(key), PkiFile.of(certificate), null, now);
             if (fits(present.chain().get(0), CertificateSubject.of(names).names(), now)) {
                 return present;
             }
@@ -66,7 +66,7 @@ public final class SelfSignedIdentityStore {
                             + "; it holds the self-signed certificate",
                     unwritable);
         }
-        return IdentityFiles.read(PkiFile.of(key), PkiFile.of(certificate), null, now);
+        return TlsIdentityFileReader.read(PkiFile.of(key), PkiFile.of(certificate), null, now);
     }
 
     private static boolean fits(X509Certificate certificate, List<String> names, Instant now) {

@@ -4,21 +4,21 @@ import java.util.List;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.pubsub.PubSubAdministration;
 import org.trestle.xmpp.feature.pubsub.PubSubAdministration.NodeSummary;
 import org.trestle.xmpp.jid.Jid;
 
 /** The {@code xmpp pubsub} commands. */
-public final class PubSubCommands implements Capability {
+public final class PubSubCommands implements Subsystem {
     private static final String FORCE = "--force";
 
     private static final OutputFields<NodeSummary> NODE = OutputFields.<NodeSummary>of()
@@ -67,7 +67,7 @@ public final class PubSubCommands implements Capability {
                         PubSubCommands::delete));
     }
 
-    private static Jid service(Request request) throws ConsoleException {
+    private static Jid service(ConsoleRequest request) throws ConsoleException {
         Jid service = Jid.parse(request.argument(0));
         if (service == null || service.resource() != null) {
             throw new ConsoleException(
@@ -77,13 +77,13 @@ public final class PubSubCommands implements Capability {
         return service;
     }
 
-    private List<NodeSummary> list(Request request) throws ConsoleException {
+    private List<NodeSummary> list(ConsoleRequest request) throws ConsoleException {
         Jid service = service(request);
         ReadBarrier.await(cluster, request);
         return Await.done(administration.nodes(service), Await.CHANGE_TIMEOUT);
     }
 
-    private Confirmation delete(Request request) throws ConsoleException {
+    private Confirmation delete(ConsoleRequest request) throws ConsoleException {
         Jid service = service(request);
         ReadBarrier.await(cluster, request);
         NodeSummary node = Await.done(

@@ -60,7 +60,7 @@ public final class ClusterQuery {
                 .register(
                         subject,
                         parameter -> handler.apply(new String(parameter, StandardCharsets.UTF_8))
-                                .thenApply(RpcRowCodec::encode));
+                                .thenApply(StringRowJsonCodec::encode));
     }
 
     /**
@@ -108,7 +108,7 @@ public final class ClusterQuery {
                 .call(member.id(), subject, parameter.getBytes(StandardCharsets.UTF_8))
                 .thenApply(register -> {
                     onResponse.accept(member.name(), Duration.ofNanos(nanos.getAsLong() - startNanos));
-                    return RpcRowCodec.decode(register);
+                    return StringRowJsonCodec.decode(register);
                 });
     }
 }

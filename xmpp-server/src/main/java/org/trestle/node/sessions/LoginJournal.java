@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.turn.journal.LogRateLimiter;
-import org.trestle.turn.journal.RefusalSummary;
-import org.trestle.turn.journal.RefusalTracker;
+import org.trestle.turn.journal.RejectedRequestSummary;
+import org.trestle.turn.journal.RejectedRequestTracker;
 import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.xmpp.stream.LoginListener;
 
@@ -28,7 +28,7 @@ public final class LoginJournal implements LoginListener {
 
     private final Executor executor;
     private final LongSupplier clock;
-    private final RefusalTracker<LoginRefusalCause> refusals;
+    private final RejectedRequestTracker<LoginRefusalCause> refusals;
     private final Object lock = new Object();
     private final LogRateLimiter rate = new LogRateLimiter(MAX_LOGIN_LINES_PER_SECOND);
 
@@ -41,7 +41,7 @@ public final class LoginJournal implements LoginListener {
     public LoginJournal(Executor executor, LongSupplier clock) {
         this.executor = executor;
         this.clock = clock;
-        this.refusals = new RefusalTracker<>(clock, LoginRefusalCause::code, "xmpp refusals");
+        this.refusals = new RejectedRequestTracker<>(clock, LoginRefusalCause::code, "xmpp refusals");
     }
 
     @Override
@@ -89,13 +89,13 @@ public final class LoginJournal implements LoginListener {
         ADMITTED.info(
                 "client={} user={} logged in{}{}",
                 peer.getHostString(),
-                TerminalEscaper.quoted(user, RefusalTracker.MAX_NAME_LENGTH),
+                TerminalEscaper.quoted(user, RejectedRequestTracker.MAX_NAME_LENGTH),
                 secured ? "" : " without TLS",
                 others == 0 ? "" : " (" + others + " other logins were not logged)");
     }
 
     /** Returns the logins that this node refused, the latest first. */
-    public List<RefusalSummary<LoginRefusalCause>> refusals() {
+    public List<RejectedRequestSummary<LoginRefusalCause>> refusals() {
         return refusals.refusals();
     }
 }

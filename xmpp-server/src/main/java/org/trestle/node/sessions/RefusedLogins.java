@@ -2,12 +2,12 @@ package org.trestle.node.sessions;
 
 import java.time.Instant;
 import java.util.List;
-import org.trestle.turn.journal.RefusalSummary;
+import org.trestle.turn.journal.RejectedRequestSummary;
 
 /** Logins that one node has refused for one cause. */
-public record RefusedLogins(String node, RefusalSummary<LoginRefusalCause> line) {
+public record RefusedLogins(String node, RejectedRequestSummary<LoginRefusalCause> line) {
 
-    static List<String> row(RefusalSummary<LoginRefusalCause> line) {
+    static List<String> row(RejectedRequestSummary<LoginRefusalCause> line) {
         String username = line.username();
         return List.of(
                 line.cause().code(),
@@ -23,7 +23,7 @@ public record RefusedLogins(String node, RefusalSummary<LoginRefusalCause> line)
     static RefusedLogins of(String node, List<String> row) {
         return new RefusedLogins(
                 node,
-                new RefusalSummary<>(
+                new RejectedRequestSummary<>(
                         new LoginRefusalCause(row.get(0), row.size() > 7 ? Boolean.valueOf(row.get(7)) : null),
                         row.get(1),
                         row.get(2).isEmpty() ? null : row.get(2),

@@ -4,18 +4,18 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.PageOptions;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.shell.ConsoleException;
 
 /**
  * The commands {@code xmpp sessions} and {@code xmpp refusals}, which list the cluster's connections and refused
  * logins.
  */
-public final class SessionCommands implements Capability {
+public final class SessionCommands implements Subsystem {
     /** The timeout of the commands, which is longer than the timeout of the RPC to each node. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -52,7 +52,7 @@ public final class SessionCommands implements Capability {
                         SessionCommands::refusals));
     }
 
-    private SessionListReport.Sessions sessions(Request request) throws ConsoleException {
+    private SessionListReport.Sessions sessions(ConsoleRequest request) throws ConsoleException {
         String filter = request.arguments().isEmpty() ? "" : request.argument(0);
         String after = Objects.requireNonNullElse(request.option("--after"), "");
         int limit = PageOptions.limit(request, SessionQuery.MAX_RESULTS, SessionQuery.MAX_RESULTS);
@@ -62,13 +62,13 @@ public final class SessionCommands implements Capability {
         return new SessionListReport.Sessions(filter, results);
     }
 
-    private MergedResults<RefusedLogins> refusals(Request request) throws ConsoleException {
-        MergedResults<RefusedLogins> results = Await.done(query.refused(), TIMEOUT);
+    private ClusterQueryResult<RefusedLogins> refusals(ConsoleRequest request) throws ConsoleException {
+        ClusterQueryResult<RefusedLogins> results = Await.done(query.refused(), TIMEOUT);
         warnUnresponsive(request, results.unresponsive(), "its refused logins are not shown");
         return results;
     }
 
-    private static void warnUnresponsive(Request request, List<String> nodes, String consequence) {
+    private static void warnUnresponsive(ConsoleRequest request, List<String> nodes, String consequence) {
         nodes.forEach(name -> request.progress(name + " does not respond: " + consequence));
     }
 }

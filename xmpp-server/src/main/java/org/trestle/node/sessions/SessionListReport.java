@@ -61,10 +61,11 @@ final class SessionListReport {
             .optional("next", OutputSchema.TEXT, sessions -> sessions.results().next())
             .withText(SessionListReport::format);
 
-    static final OutputFields<MergedResults<RefusedLogins>> REFUSALS = OutputFields.<MergedResults<RefusedLogins>>of()
-            .with("refusals", OutputSchema.list(REFUSAL), MergedResults::found)
-            .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), MergedResults::unresponsive)
-            .withText(SessionListReport::format);
+    static final OutputFields<ClusterQueryResult<RefusedLogins>> REFUSALS =
+            OutputFields.<ClusterQueryResult<RefusedLogins>>of()
+                    .with("refusals", OutputSchema.list(REFUSAL), ClusterQueryResult::found)
+                    .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), ClusterQueryResult::unresponsive)
+                    .withText(SessionListReport::format);
 
     private SessionListReport() {}
 
@@ -108,7 +109,7 @@ final class SessionListReport {
         return connection.role().equals("away") ? "  connection lost, can be resumed" : "";
     }
 
-    private static String format(MergedResults<RefusedLogins> results) {
+    private static String format(ClusterQueryResult<RefusedLogins> results) {
         StringBuilder text = new StringBuilder();
         for (RefusedLogins refused : results.found()) {
             var line = refused.line();

@@ -31,7 +31,7 @@ public final class SessionQuery {
     private static final String REFUSALS = "refusals";
 
     private final Cluster cluster;
-    private final DirectorySessionLister entries;
+    private final UnresponsiveNodeSessionLister entries;
     private final Supplier<Stream<ConnectedPeerInfo>> localConnections;
     private final LoginJournal journal;
     private final Executor executor;
@@ -45,7 +45,7 @@ public final class SessionQuery {
      */
     public SessionQuery(
             Cluster cluster,
-            DirectorySessionLister entries,
+            UnresponsiveNodeSessionLister entries,
             Supplier<Stream<ConnectedPeerInfo>> localConnections,
             LoginJournal journal,
             Executor executor) {
@@ -72,7 +72,7 @@ public final class SessionQuery {
     }
 
     private byte[] sessionPage(byte[] request) {
-        List<String> fields = RpcRowCodec.decode(request).get(0);
+        List<String> fields = StringRowJsonCodec.decode(request).get(0);
         int limit = Math.min(Integer.parseInt(fields.get(2)), MAX_RESULTS);
         return encode(localPage("", fields.get(0), fields.get(1), limit));
     }
@@ -92,7 +92,7 @@ public final class SessionQuery {
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of(Long.toString(page.total()), Long.toString(page.offset())));
         page.found().forEach(connection -> rows.add(connection.row()));
-        return RpcRowCodec.encode(rows);
+        return StringRowJsonCodec.encode(rows);
     }
 
     /**
@@ -100,7 +100,7 @@ public final class SessionQuery {
      * offset, so the requested page is selected from the reply here.
      */
     private static SessionPage decode(Peer node, byte[] reply, String after, int limit) {
-        List<List<String>> rows = RpcRowCodec.decode(reply);
+        List<List<String>> rows = StringRowJsonCodec.decode(reply);
         List<String> counts = rows.get(0);
         SessionPage page =
                 SessionPage.select(rows.stream().skip(1).map(row -> ConnectionInfo.of(node.name(), row)), after, limit);
@@ -109,7 +109,7 @@ public final class SessionQuery {
     }
 
     private byte[] refusals(byte[] request) {
-        return RpcRowCodec.encode(
+        return StringRowJsonCodec.encode(
                 journal.refusals().stream().map(RefusedLogins::row).toList());
     }
 
@@ -138,7 +138,7 @@ public final class SessionQuery {
         if (node.id().equals(cluster.self())) {
             return CompletableFuture.completedFuture(localPage(node.name(), filter, after, limit));
         }
-        byte[] request = RpcRowCodec.encode(List.of(List.of(filter, after, Integer.toString(limit))));
+        byte[] request = StringRowJsonCodec.encode(List.of(List.of(filter, after, Integer.toString(limit))));
         return cluster.rpc()
                 .call(node.id(), SESSION_PAGE, request)
                 .exceptionallyCompose(failure -> node.up()
@@ -154,14 +154,15 @@ public final class SessionQuery {
     }
 
     /** Returns the refused logins, the latest first. */
-    public CompletionStage<MergedResults<RefusedLogins>> refused() {
-        CompletionStage<MergedResults<RefusedLogins>> all = CompletableFuture.completedFuture(MergedResults.empty());
+    public CompletionStage<ClusterQueryResult<RefusedLogins>> refused() {
+        CompletionStage<ClusterQueryResult<RefusedLogins>> all =
+                CompletableFuture.completedFuture(ClusterQueryResult.empty());
         for (Peer node : cluster.status().peers()) {
-            all = all.thenCombine(refusalsOf(node), MergedResults::merge);
+            all = all.thenCombine(refusalsOf(node), ClusterQueryResult::merge);
         }
         Comparator<RefusedLogins> byTime =
                 Comparator.comparing(refused -> refused.line().last());
-        return all.thenApply(results -> new MergedResults<>(
+        return all.thenApply(results -> new ClusterQueryResult<>(
                 results.total(),
                 results.found().stream()
                         .sorted(byTime.reversed())
@@ -170,18 +171,18 @@ public final class SessionQuery {
                 results.unresponsive()));
     }
 
-    private CompletionStage<MergedResults<RefusedLogins>> refusalsOf(Peer node) {
+    private CompletionStage<ClusterQueryResult<RefusedLogins>> refusalsOf(Peer node) {
         byte[] request = new byte[0];
         CompletionStage<byte[]> reply = node.id().equals(cluster.self())
                 ? CompletableFuture.completedFuture(request).thenApply(this::refusals)
                 : cluster.rpc().call(node.id(), REFUSALS, request);
-        return reply.thenApply(RpcRowCodec::decode)
-                .thenApply(rows -> new MergedResults<>(
+        return reply.thenApply(StringRowJsonCodec::decode)
+                .thenApply(rows -> new ClusterQueryResult<>(
                         rows.size(),
                         rows.stream()
                                 .map(row -> RefusedLogins.of(node.name(), row))
                                 .toList(),
                         List.of()))
-                .exceptionally(failure -> new MergedResults<>(0, List.of(), List.of(node.name())));
+                .exceptionally(failure -> new ClusterQueryResult<>(0, List.of(), List.of(node.name())));
     }
 }

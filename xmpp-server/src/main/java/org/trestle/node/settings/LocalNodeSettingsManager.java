@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -34,7 +34,7 @@ public final class LocalNodeSettingsManager implements AutoCloseable {
         return newThread;
     });
     private final MeterRegistry registry;
-    private final Map<String, TaskMonitor> monitors = new ConcurrentHashMap<>();
+    private final Map<String, BackgroundTaskHealth> monitors = new ConcurrentHashMap<>();
     private volatile LocalNodeSettings state;
 
     /**
@@ -77,7 +77,7 @@ public final class LocalNodeSettingsManager implements AutoCloseable {
      * succeeds.
      */
     public void runMonitored(String task, Step step) {
-        TaskMonitor monitor = monitors.computeIfAbsent(task, name -> new TaskMonitor(name, registry));
+        BackgroundTaskHealth monitor = monitors.computeIfAbsent(task, name -> new BackgroundTaskHealth(name, registry));
         try {
             step.run();
             monitor.succeeded();

@@ -7,5 +7,5 @@ import java.io.IOException;
 public interface Console {
 
     /** Runs one command on a console thread, which may block. Returns the exit status: 0 for success, 1 for failure. */
-    int run(Invocation invocation, Terminal terminal) throws IOException;
+    int run(CommandLineInvocation invocation, Terminal terminal) throws IOException;
 }

@@ -253,16 +253,16 @@ public final class ConsoleClient {
         byte[] answer;
         try {
             if (type == ConsoleFrames.READ) {
-                answer = OperatorFiles.read(ConsoleFrames.text(request));
+                answer = OperatorFileReader.read(ConsoleFrames.text(request));
             } else if (type == ConsoleFrames.ASK) {
                 answer = ask(ConsoleFrames.text(request));
             } else if (type == ConsoleFrames.READ_CHUNK) {
                 byte[][] parts = ConsoleFrames.split(ConsoleFrames.bytes(request));
-                answer = OperatorFiles.chunk(
+                answer = OperatorFileReader.chunk(
                         new String(parts[0], StandardCharsets.UTF_8),
                         ByteBuffer.wrap(parts[1]).getLong());
             } else if (type == ConsoleFrames.LIST) {
-                answer = OperatorFiles.list(ConsoleFrames.text(request));
+                answer = OperatorFileReader.list(ConsoleFrames.text(request));
             } else if (type == ConsoleFrames.CREATE) {
                 byte[][] parts = ConsoleFrames.split(ConsoleFrames.bytes(request));
                 writing = OperatorFileWriter.open(new String(parts[0], StandardCharsets.UTF_8), parts[1].length > 0);

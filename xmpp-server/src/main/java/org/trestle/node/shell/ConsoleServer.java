@@ -56,7 +56,7 @@ public final class ConsoleServer implements AutoCloseable {
     private final ThreadPoolExecutor executor;
     private final Semaphore permits;
     private final ConsoleAcceptBackoff backoff = new ConsoleAcceptBackoff();
-    private final SpareDescriptor reserve = new SpareDescriptor();
+    private final ConsoleFileDescriptorReserve reserve = new ConsoleFileDescriptorReserve();
     private final Set<SocketChannel> open = ConcurrentHashMap.newKeySet();
 
     private ConsoleServer(Path socket, Console console, int limit, ServerSocketChannel listener) {
@@ -158,7 +158,7 @@ public final class ConsoleServer implements AutoCloseable {
     private void serve(SocketChannel channel) {
         try (channel) {
             RemoteTerminal terminal = new RemoteTerminal(channel);
-            Invocation invocation = terminal.invocation();
+            CommandLineInvocation invocation = terminal.invocation();
             ConsoleFrames.send(channel, ConsoleFrames.EXIT, new byte[] {(byte) run(invocation, terminal)});
         } catch (IOException failure) {
             log.debug("console: the client disconnected before the command ended: {}", failure.getMessage());
@@ -172,7 +172,7 @@ public final class ConsoleServer implements AutoCloseable {
         }
     }
 
-    private int run(Invocation invocation, Terminal terminal) throws IOException {
+    private int run(CommandLineInvocation invocation, Terminal terminal) throws IOException {
         if (!permits.tryAcquire()) {
             terminal.err("FAILURE: " + limit
                     + " console commands are already running on this node; try again in a moment\n");

@@ -20,14 +20,14 @@ public record LocalTerminal(OutputStream stdout, OutputStream stderr) implements
 
     @Override
     public byte[] file(String name) throws ConsoleException {
-        return access(() -> OperatorFiles.read(name));
+        return access(() -> OperatorFileReader.read(name));
     }
 
     @Override
     public InputStream open(String name) throws IOException, ConsoleException {
         return name.equals("-")
                 ? Terminal.super.open(name)
-                : ChunkedFileStream.of(from -> access(() -> OperatorFiles.chunk(name, from)));
+                : ChunkedFileStream.of(from -> access(() -> OperatorFileReader.chunk(name, from)));
     }
 
     @Override

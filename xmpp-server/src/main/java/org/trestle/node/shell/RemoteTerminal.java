@@ -20,7 +20,7 @@ final class RemoteTerminal implements Terminal {
     }
 
     /** Reads the first frame, which holds the program name, the client's working directory and the arguments. */
-    Invocation invocation() throws IOException {
+    CommandLineInvocation invocation() throws IOException {
         ByteBuffer frame = ConsoleFrames.receive(channel);
         byte[][] parts =
                 frame.get() == ConsoleFrames.COMMAND ? ConsoleFrames.split(ConsoleFrames.bytes(frame)) : new byte[0][];
@@ -32,7 +32,7 @@ final class RemoteTerminal implements Terminal {
             words.add(new String(part, StandardCharsets.UTF_8));
         }
         folder = words.get(1);
-        return new Invocation(words.get(0), words.subList(2, words.size()));
+        return new CommandLineInvocation(words.get(0), words.subList(2, words.size()));
     }
 
     @Override
@@ -77,7 +77,7 @@ final class RemoteTerminal implements Terminal {
 
     @Override
     public @Nullable List<String> list(String name) throws IOException, ConsoleException {
-        return OperatorFiles.names(ask(ConsoleFrames.LIST, name.getBytes(StandardCharsets.UTF_8)));
+        return OperatorFileReader.names(ask(ConsoleFrames.LIST, name.getBytes(StandardCharsets.UTF_8)));
     }
 
     @Override

@@ -32,7 +32,7 @@ final class UnreachableNodeDiagnosis {
                 .concat(directory.toString())
                 .concat(reason)
                 .concat(": start it with \"")
-                .concat(StartCommand.of(directory))
+                .concat(NodeStartCommandHint.of(directory))
                 .concat("\", or select another node with --node DIR");
     }
 

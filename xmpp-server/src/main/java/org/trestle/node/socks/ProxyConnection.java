@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.time.Timers;
-import org.trestle.net.Admission;
+import org.trestle.net.ListenerConnectionLimiter;
 
 /**
  * One client's connection to the SOCKS5 proxy. It forwards the client's bytes to the connection of the other party (the
@@ -44,7 +44,7 @@ final class ProxyConnection extends ChannelInboundHandlerAdapter {
 
     private final SocksProxy proxy;
     private final Channel channel;
-    private final Admission.Ticket ticket;
+    private final ListenerConnectionLimiter.Ticket ticket;
     private final long id;
     private final ByteArrayOutputStream unsent = new ByteArrayOutputStream(0);
     private @Nullable String hash;
@@ -70,7 +70,7 @@ final class ProxyConnection extends ChannelInboundHandlerAdapter {
 
     private record Waiting(byte[] bytes, CompletableFuture<ProxyMessage.Reply> reply) {}
 
-    ProxyConnection(SocksProxy proxy, Channel channel, Admission.Ticket ticket, long id) {
+    ProxyConnection(SocksProxy proxy, Channel channel, ListenerConnectionLimiter.Ticket ticket, long id) {
         this.proxy = proxy;
         this.channel = channel;
         this.ticket = ticket;

@@ -6,7 +6,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.VersionedEncoding;
-import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** Stores the cluster's settings of the SOCKS5 proxy. Thread-safe. */
 final class ProxySettingsStore {
@@ -17,7 +17,7 @@ final class ProxySettingsStore {
     private final Tables tables;
 
     /** @param address the advertised address, or null if each node advertises its own */
-    record Settings(boolean enabled, FileServices.@Nullable StreamHost address) {}
+    record Settings(boolean enabled, FileTransferEndpoints.@Nullable StreamHost address) {}
 
     ProxySettingsStore(Tables tables) {
         this.tables = tables;
@@ -31,11 +31,13 @@ final class ProxySettingsStore {
                         row.value(),
                         in -> new Settings(
                                 in.readBoolean(),
-                                in.readBoolean() ? new FileServices.StreamHost(in.readUTF(), in.readInt()) : null));
+                                in.readBoolean()
+                                        ? new FileTransferEndpoints.StreamHost(in.readUTF(), in.readInt())
+                                        : null));
     }
 
     CompletionStage<Tables.Outcome> save(Settings settings) {
-        FileServices.StreamHost address = settings.address();
+        FileTransferEndpoints.StreamHost address = settings.address();
         byte[] value = FORMAT.write(out -> {
             out.writeBoolean(settings.enabled());
             out.writeBoolean(address != null);

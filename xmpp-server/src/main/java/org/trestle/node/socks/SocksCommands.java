@@ -5,22 +5,22 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.PageOptions;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** The {@code xmpp socks} commands. This class also stops the SOCKS5 proxy when the node shuts down. */
-public final class SocksCommands implements Capability {
+public final class SocksCommands implements Subsystem {
     private static final int DEFAULT_PORT = 443;
 
-    private record Status(FileServices.@Nullable StreamHost address, int connections) {}
+    private record Status(FileTransferEndpoints.@Nullable StreamHost address, int connections) {}
 
     private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
             .with("Offered", "offered", OutputSchema.FLAG, status -> status.address() != null)
@@ -83,7 +83,7 @@ public final class SocksCommands implements Capability {
         return save(new ProxySettingsStore.Settings(on, proxy.settings.get().address()));
     }
 
-    private Confirmation address(Request request) throws ConsoleException {
+    private Confirmation address(ConsoleRequest request) throws ConsoleException {
         String host = request.argument(0).strip().toLowerCase(Locale.ROOT).replaceFirst("^\\[(.*)]$", "$1");
         String port = request.argumentOrNull(1);
         if (!NetUtil.isValidIpV6Address(host) && !host.matches("[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?")) {
@@ -95,14 +95,14 @@ public final class SocksCommands implements Capability {
                 proxy.settings.get().enabled(),
                 request.isNone()
                         ? null
-                        : new FileServices.StreamHost(
+                        : new FileTransferEndpoints.StreamHost(
                                 host, port == null ? DEFAULT_PORT : PageOptions.number("the port", port, 1, 65535))));
     }
 
     private Confirmation save(ProxySettingsStore.Settings settings) throws ConsoleException {
         Await.appliedEverywhere(proxy.cluster(), proxy.settings.save(settings));
         if (proxy.isOffered()) {
-            FileServices.StreamHost address = proxy.address(false);
+            FileTransferEndpoints.StreamHost address = proxy.address(false);
             return Confirmation.of(
                     "this node offers the SOCKS5 proxy at " + address.host() + " port " + address.port());
         }

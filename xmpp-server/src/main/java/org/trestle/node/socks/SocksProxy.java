@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.NodeMemory;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.cluster.time.Timers;
-import org.trestle.net.Admission;
-import org.trestle.net.EventCounters;
-import org.trestle.net.port.PortService;
-import org.trestle.xmpp.feature.FileServices;
+import org.trestle.net.EnumMetricCounters;
+import org.trestle.net.ListenerConnectionLimiter;
+import org.trestle.net.port.SharedPortProtocol;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaErrorException;
@@ -37,7 +37,7 @@ import org.trestle.xmpp.stanza.StanzaErrorException;
  * the activation request may reach three different nodes, so activation queries all nodes for the connections, and data
  * travels between nodes in RPCs. Thread-safe.
  */
-public final class SocksProxy implements PortService, FileServices.Bytestreams, AutoCloseable {
+public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoints.Bytestreams, AutoCloseable {
     static final int MAX_PENDING_PER_ADDRESS = 32;
 
     /**
@@ -56,7 +56,7 @@ public final class SocksProxy implements PortService, FileServices.Bytestreams, 
 
     private final Cluster cluster;
     private final DefaultAddress defaultAddress;
-    private final Admission admission;
+    private final ListenerConnectionLimiter admission;
     private final Counter refusals;
     private final SecureRandom random = new SecureRandom();
     private final Map<Long, ProxyConnection> connections = new ConcurrentHashMap<>();
@@ -70,7 +70,7 @@ public final class SocksProxy implements PortService, FileServices.Bytestreams, 
          * Returns the proxy address to advertise, or null if this node has no HTTPS port. {@code outside} is true for a
          * client that is connected through an edge proxy.
          */
-        FileServices.@Nullable StreamHost get(boolean outside);
+        FileTransferEndpoints.@Nullable StreamHost get(boolean outside);
     }
 
     public SocksProxy(Cluster cluster, DefaultAddress defaultAddress, Timers timers, MeterRegistry registry) {
@@ -80,10 +80,12 @@ public final class SocksProxy implements PortService, FileServices.Bytestreams, 
         this.settings = new ProxySettingsStore(cluster.tables());
         int maxConnections =
                 (int) Math.max(4 * MAX_CONNECTIONS_PER_ACCOUNT, NodeMemory.heapPercent(15) / CONNECTION_BYTES);
-        this.admission =
-                new Admission(maxConnections, MAX_PENDING_PER_ADDRESS, new EventCounters<>(Admission.Event.class));
-        this.refusals =
-                Budget.observe(Resource.SOCKS_CONNECTIONS, admission::connections, () -> maxConnections, registry);
+        this.admission = new ListenerConnectionLimiter(
+                maxConnections,
+                MAX_PENDING_PER_ADDRESS,
+                new EnumMetricCounters<>(ListenerConnectionLimiter.Event.class));
+        this.refusals = ResourceBudget.observe(
+                LimitedResource.SOCKS_CONNECTIONS, admission::connections, () -> maxConnections, registry);
         this.relayedBytes = Counter.builder("socks.relayed").baseUnit("bytes").register(registry);
         cluster.rpc().register(FIND, hash -> CompletableFuture.completedFuture(findHere(new String(hash, UTF_8))));
         cluster.rpc()
@@ -101,8 +103,8 @@ public final class SocksProxy implements PortService, FileServices.Bytestreams, 
     }
 
     @Override
-    public FileServices.StreamHost address(boolean outside) {
-        FileServices.StreamHost configured = settings.get().address();
+    public FileTransferEndpoints.StreamHost address(boolean outside) {
+        FileTransferEndpoints.StreamHost configured = settings.get().address();
         return configured != null ? configured : Objects.requireNonNull(defaultAddress.get(outside));
     }
 
@@ -154,7 +156,7 @@ public final class SocksProxy implements PortService, FileServices.Bytestreams, 
         if (caller.encrypted() || admission.closed() || !isOffered()) {
             return null;
         }
-        Admission.Ticket ticket = admission.admit(caller.peer(), channel::close);
+        ListenerConnectionLimiter.Ticket ticket = admission.admit(caller.peer(), channel::close);
         if (ticket == null) {
             refusals.increment();
             channel.close();

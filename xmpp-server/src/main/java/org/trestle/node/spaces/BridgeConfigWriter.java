@@ -11,7 +11,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.shell.ConsoleException;
 
@@ -41,7 +41,7 @@ public final class BridgeConfigWriter {
      * @param onThisHost whether the bridge runs on this host and can reach this node over loopback, where it needs no
      *     certificate
      */
-    String text(CallBridge bridge, String domain, boolean onThisHost, Request request) throws ConsoleException {
+    String text(CallBridge bridge, String domain, boolean onThisHost, ConsoleRequest request) throws ConsoleException {
         ClusterStatus status = cluster.status();
         ClusterQuery.Replies replies = Await.done(query.query(SUBJECT), QUERY_TIMEOUT);
         boolean listensOnAll = List.of("0.0.0.0", "::").contains(listen.host());

@@ -12,24 +12,24 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.console.Subsystem;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.AtomicFileOutputStream;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.xmpp.CallBridgeCommands;
+import org.trestle.xmpp.feature.calls.live.AvailableCallBridge;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
-import org.trestle.xmpp.feature.calls.live.SpaceHostingBridge;
 
 /** The {@code bridge} commands, which configure the packaged call bridge and show the bridges that host spaces. */
-public final class BridgeSetupCommands implements Capability {
+public final class BridgeSetupCommands implements Subsystem {
     private static final String FILE_NAME = "bridge.conf";
     private static final String SETUP =
             "run \"bridge init\", then start the bridge with: systemctl enable --now trestle-bridge";
@@ -43,9 +43,10 @@ public final class BridgeSetupCommands implements Capability {
      *
      * @param data this node's data directory
      */
-    public record Parts(SpaceServices services, CallBridges callBridges, Path data, BridgeConfigWriter writer) {}
+    public record Parts(
+            MeetingSpaceAndCallStores services, CallBridges callBridges, Path data, BridgeConfigWriter writer) {}
 
-    private record HostView(SpaceHostingBridge host, List<LiveCall> calls) {}
+    private record HostView(AvailableCallBridge host, List<LiveCall> calls) {}
 
     private static final OutputFields<List<HostView>> STATUS = OutputFields.blocks(
             "bridges",
@@ -80,7 +81,7 @@ public final class BridgeSetupCommands implements Capability {
             "no call bridge that hosts spaces is connected; " + SETUP);
 
     private final Parts parts;
-    private final SpaceServices services;
+    private final MeetingSpaceAndCallStores services;
 
     public BridgeSetupCommands(Parts parts) {
         this.parts = parts;
@@ -113,16 +114,16 @@ public final class BridgeSetupCommands implements Capability {
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<DiagnosticFinding> findings() {
         if (!services.cluster().serving()
                 || !services.calls().hosts().available().isEmpty()
                 || services.spaces().isEmpty()) {
             return List.of();
         }
-        return List.of(new Finding(Finding.Layer.SERVICE, Set.of(), NO_BRIDGE, NO_BRIDGE_REMEDY));
+        return List.of(new DiagnosticFinding(DiagnosticFinding.Layer.SERVICE, Set.of(), NO_BRIDGE, NO_BRIDGE_REMEDY));
     }
 
-    private List<HostView> status(Request request) {
+    private List<HostView> status(ConsoleRequest request) {
         ReadBarrier.await(services.cluster(), request);
         List<LiveCall> calls = services.calls().list();
         return services.calls().hosts().available().stream()
@@ -134,8 +135,9 @@ public final class BridgeSetupCommands implements Capability {
                 .toList();
     }
 
-    private Confirmation init(Request request) throws ConsoleException, IOException {
-        SharedSettings settings = new SharedSettings(services.cluster().tables());
+    private Confirmation init(ConsoleRequest request) throws ConsoleException, IOException {
+        ClusterWideSettingsStore settings =
+                new ClusterWideSettingsStore(services.cluster().tables());
         String domain = settings.domain();
         if (domain == null) {
             throw new ConsoleException(

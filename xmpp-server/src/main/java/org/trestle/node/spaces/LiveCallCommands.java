@@ -6,23 +6,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.DurationText;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
-import org.trestle.xmpp.feature.calls.space.Space;
-import org.trestle.xmpp.feature.calls.space.SpaceField;
+import org.trestle.xmpp.feature.calls.space.MeetingSpace;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
 
 /** The {@code call} commands, which show and control the live calls in spaces. */
-public final class LiveCallCommands implements Capability {
+public final class LiveCallCommands implements Subsystem {
     private record CallView(
             LiveCall call, String name, @Nullable String callId, boolean connected, int seconds) {}
 
@@ -62,9 +62,9 @@ public final class LiveCallCommands implements Capability {
 
     private static final OutputFields<List<CallView>> LIST = OutputFields.blocks("calls", SUMMARY, "no live calls");
 
-    private final SpaceServices services;
+    private final MeetingSpaceAndCallStores services;
 
-    public LiveCallCommands(SpaceServices services) {
+    public LiveCallCommands(MeetingSpaceAndCallStores services) {
         this.services = services;
     }
 
@@ -111,35 +111,35 @@ public final class LiveCallCommands implements Capability {
         return text.toString();
     }
 
-    private List<CallView> list(Request request) {
+    private List<CallView> list(ConsoleRequest request) {
         ReadBarrier.await(services.cluster(), request);
         return services.calls().list().stream().map(this::view).toList();
     }
 
-    private CallView show(Request request) throws ConsoleException {
+    private CallView show(ConsoleRequest request) throws ConsoleException {
         ReadBarrier.await(services.cluster(), request);
         return view(resolve(request));
     }
 
-    private Confirmation lock(Request request, boolean locked) throws ConsoleException {
+    private Confirmation lock(ConsoleRequest request, boolean locked) throws ConsoleException {
         LiveCall call =
                 Await.appliedEverywhere(services.cluster(), services.calls().lock(resolve(request), locked));
         return Confirmation.of("the call in " + view(call).name() + " is " + (locked ? "locked" : "unlocked"));
     }
 
-    private Confirmation end(Request request) throws ConsoleException {
+    private Confirmation end(ConsoleRequest request) throws ConsoleException {
         LiveCall call = resolve(request);
         Await.appliedEverywhere(services.cluster(), services.calls().end(call));
         return Confirmation.of("the call in " + view(call).name() + " has ended");
     }
 
     /** Returns the live call that the command's argument names, either by the call's ID or by its space. */
-    private LiveCall resolve(Request request) throws ConsoleException {
+    private LiveCall resolve(ConsoleRequest request) throws ConsoleException {
         LiveCall call = services.calls().find(request.argument(0));
         if (call != null) {
             return call;
         }
-        Space space = services.resolve(request.argument(0));
+        MeetingSpace space = services.resolve(request.argument(0));
         call = services.calls().inSpace(space.id());
         if (call == null) {
             throw new ConsoleException(
@@ -150,13 +150,13 @@ public final class LiveCallCommands implements Capability {
     }
 
     private CallView view(LiveCall call) {
-        Space space = services.spaces().find(call.space());
+        MeetingSpace space = services.spaces().find(call.space());
         long seconds =
                 Duration.between(call.started(), services.clock().instant()).toSeconds();
         return new CallView(
                 call,
                 space == null ? call.space() : space.displayName(),
-                space == null ? null : space.get(SpaceField.CALL_ID),
+                space == null ? null : space.get(MeetingSpaceField.CALL_ID),
                 services.calls().hosts().available(call.bridge()) != null,
                 (int) Math.max(0, seconds));
     }

@@ -10,8 +10,8 @@ import org.trestle.auth.accounts.Operator;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.pki.PkiDirectory;
-import org.trestle.node.pki.PkiDirectoryTerminal;
-import org.trestle.node.shell.Invocation;
+import org.trestle.node.pki.PkiFileResolvingTerminal;
+import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.node.shell.Terminal;
 
 /** Parses and runs a command line from the prompt or from an SSH exec request. */
@@ -37,8 +37,8 @@ record CommandLineRunner(CommandDispatcher commands, PkiDirectory files) {
         }
         try (CommandOutputFiles output = new CommandOutputFiles(files, terminal)) {
             return commands.run(
-                    new Invocation("trestle", words),
-                    new PkiDirectoryTerminal(terminal, files, output),
+                    new CommandLineInvocation("trestle", words),
+                    new PkiFileResolvingTerminal(terminal, files, output),
                     new CommandDispatcher.ConsoleUser(ConsoleCommand.Permission.of(caller.role()), true));
         }
     }

@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.node.pki.PkiDirectory;
-import org.trestle.node.pki.PkiDirectoryTerminal;
 import org.trestle.node.pki.PkiException;
+import org.trestle.node.pki.PkiFileResolvingTerminal;
 import org.trestle.node.shell.AtomicFileOutputStream;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Terminal;
@@ -21,7 +21,7 @@ import org.trestle.node.shell.Terminal;
  * Stores a command's output files, such as a backup, in the node's SFTP directory, because a command cannot write to
  * the disk of an SSH client. Closing it deletes the files that the command did not finish.
  */
-final class CommandOutputFiles implements PkiDirectoryTerminal.FileCreator, AutoCloseable {
+final class CommandOutputFiles implements PkiFileResolvingTerminal.FileCreator, AutoCloseable {
     /**
      * The maximum number of stored output files. It keeps scheduled backups that are never removed from filling the
      * disk.

@@ -113,7 +113,7 @@ final class SftpFileAccessor implements SftpFileSystemAccessor, SftpEventListene
                     && (opened.isOpenAppend() || options.contains(StandardOpenOption.APPEND))) {
                 throw new AccessDeniedException(name, null, "only complete files can be uploaded");
             }
-            return new Upload(files, name);
+            return new SftpUploadFile(files, name);
         } catch (PkiException unusable) {
             throw new AccessDeniedException(name, null, unusable.getMessage());
         }
@@ -151,7 +151,9 @@ final class SftpFileAccessor implements SftpFileSystemAccessor, SftpEventListene
             Set<? extends OpenOption> options)
             throws IOException {
         try (channel) {
-            if (channel instanceof Upload upload && opened != null && opened.getAttribute(CLOSED_BY_CLIENT) != null) {
+            if (channel instanceof SftpUploadFile upload
+                    && opened != null
+                    && opened.getAttribute(CLOSED_BY_CLIENT) != null) {
                 upload.commit();
             }
         }

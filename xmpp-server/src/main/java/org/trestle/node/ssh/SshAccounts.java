@@ -3,10 +3,10 @@ package org.trestle.node.ssh;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.OperatorAccountStore;
-import org.trestle.auth.accounts.SshAccess;
+import org.trestle.auth.accounts.SshAccessStore;
 
 /** Looks up the operator accounts that currently have SSH access. */
-record SshAccounts(OperatorAccountStore operators, SshAccess access) {
+record SshAccounts(OperatorAccountStore operators, SshAccessStore access) {
     /** Returns the operator account with this name, or null if it does not exist or has no SSH access. */
     @Nullable
     Operator find(String name) {

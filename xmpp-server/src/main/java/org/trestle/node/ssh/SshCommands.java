@@ -12,21 +12,21 @@ import org.apache.sshd.common.digest.BuiltinDigests;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.OperatorAccountStore;
-import org.trestle.auth.accounts.SshAccess;
+import org.trestle.auth.accounts.SshAccessStore;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.shell.ConsoleException;
 
 /** The {@code user ssh} and {@code user key} commands, which manage SSH access and public keys. */
-public final class SshCommands implements Capability {
+public final class SshCommands implements Subsystem {
     private record SshStatus(String state, int port, String fingerprint, List<String> names) {}
 
     private static final OutputFields<SshStatus> STATUS = OutputFields.<SshStatus>of()
@@ -55,7 +55,8 @@ public final class SshCommands implements Capability {
     private final Dependencies dependencies;
 
     /** The dependencies of the commands. */
-    public record Dependencies(Cluster cluster, OperatorAccountStore operators, SshAccess access, SshPortState place) {}
+    public record Dependencies(
+            Cluster cluster, OperatorAccountStore operators, SshAccessStore access, SshListenerStatus place) {}
 
     public SshCommands(Dependencies dependencies) {
         this.dependencies = dependencies;
@@ -107,7 +108,7 @@ public final class SshCommands implements Capability {
                         SshCommands::list));
     }
 
-    private SshStatus show(Request request) throws ConsoleException {
+    private SshStatus show(ConsoleRequest request) throws ConsoleException {
         ReadBarrier.await(dependencies.cluster(), request);
         return new SshStatus(
                 dependencies.place().state(),
@@ -116,7 +117,7 @@ public final class SshCommands implements Capability {
                 dependencies.access().names());
     }
 
-    private String account(Request request) throws ConsoleException {
+    private String account(ConsoleRequest request) throws ConsoleException {
         ReadBarrier.await(dependencies.cluster(), request);
         Operator operator = dependencies.operators().find(request.argument(0));
         if (operator == null) {
@@ -127,13 +128,13 @@ public final class SshCommands implements Capability {
         return operator.name();
     }
 
-    private Confirmation setAccess(Request request, boolean given) throws ConsoleException {
+    private Confirmation setAccess(ConsoleRequest request, boolean given) throws ConsoleException {
         String name = account(request);
         Await.appliedEverywhere(dependencies.cluster(), dependencies.access().setGranted(name, given));
         return Confirmation.of(name + (given ? " may log in with SSH" : " may not log in with SSH"));
     }
 
-    private Confirmation add(Request request) throws ConsoleException, IOException {
+    private Confirmation add(ConsoleRequest request) throws ConsoleException, IOException {
         String name = account(request);
         List<String> words = request.arguments().subList(1, request.arguments().size());
         String text = String.join(" ", words);
@@ -155,8 +156,8 @@ public final class SshCommands implements Capability {
         if (messages.isEmpty()) {
             throw new ConsoleException("the input contains no public key");
         }
-        if (keys.size() > SshAccess.MAX_KEYS) {
-            throw new ConsoleException("an account can have at most " + SshAccess.MAX_KEYS
+        if (keys.size() > SshAccessStore.MAX_KEYS) {
+            throw new ConsoleException("an account can have at most " + SshAccessStore.MAX_KEYS
                     + " keys; list them with \"user key list " + name + "\" and remove one with \"user key del\"");
         }
         Await.appliedEverywhere(dependencies.cluster(), dependencies.access().keys(name, keys));
@@ -193,7 +194,7 @@ public final class SshCommands implements Capability {
         }
     }
 
-    private List<Key> list(Request request) throws ConsoleException {
+    private List<Key> list(ConsoleRequest request) throws ConsoleException {
         List<Key> keys = new ArrayList<>();
         for (String line : dependencies.access().keys(account(request))) {
             keys.add(key(line));
@@ -201,7 +202,7 @@ public final class SshCommands implements Capability {
         return keys;
     }
 
-    private Confirmation del(Request request) throws ConsoleException {
+    private Confirmation del(ConsoleRequest request) throws ConsoleException {
         String name = account(request);
         String wanted = request.argument(1);
         List<String> left = new ArrayList<>();

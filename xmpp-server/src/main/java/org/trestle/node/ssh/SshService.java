@@ -16,15 +16,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.OperatorAccountStore;
-import org.trestle.auth.accounts.SshAccess;
+import org.trestle.auth.accounts.SshAccessStore;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.CompletionSuggester;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.shell.ConsoleException;
@@ -34,7 +34,7 @@ import org.trestle.xmpp.stream.LoginListener;
  * Provides the console over SSH. The port is open only while at least one account has SSH access, and the SSH library
  * is not loaded until then.
  */
-public final class SshService implements Capability {
+public final class SshService implements Subsystem {
     private static final Logger log = LoggerFactory.getLogger(SshService.class);
     /**
      * The maximum number of threads, three per channel. A shell uses two threads while it runs a command. The third is
@@ -45,15 +45,15 @@ public final class SshService implements Capability {
     private static final long IDLE_SECONDS = 60;
 
     private final Dependencies dependencies;
-    private final TaskMonitor monitor;
-    private final SshPortState portState;
+    private final BackgroundTaskHealth monitor;
+    private final SshListenerStatus portState;
     private final SshAccounts callers;
     private final ExecutorService threads = threads();
     /** Opens and closes the port, which may block. */
     private final ExecutorService portExecutor = Executors.newSingleThreadExecutor(SshService::daemon);
 
     private @Nullable SshEndpoint endpoint;
-    private final List<Subscription> changes = new ArrayList<>();
+    private final List<ListenerRegistration> changes = new ArrayList<>();
 
     /**
      * The dependencies of the SSH service.
@@ -64,17 +64,17 @@ public final class SshService implements Capability {
     public record Dependencies(
             NodeConfig config,
             Cluster cluster,
-            SshPortState portState,
+            SshListenerStatus portState,
             SaslMechanisms mechanisms,
             OperatorAccountStore operators,
-            SshAccess access,
+            SshAccessStore access,
             LoginListener journal,
             CommandDispatcher commands,
             PkiDirectory files,
             CompletionSuggester.Values values) {}
 
     public SshService(Dependencies dependencies, MeterRegistry registry) {
-        this.monitor = new TaskMonitor("ssh-port", registry);
+        this.monitor = new BackgroundTaskHealth("ssh-port", registry);
         this.dependencies = dependencies;
         this.portState = dependencies.portState();
         this.callers = new SshAccounts(dependencies.operators(), dependencies.access());
@@ -168,7 +168,7 @@ public final class SshService implements Capability {
     private void closePort() {
         SshEndpoint present = endpoint;
         endpoint = null;
-        portState.setState(SshPortState.NO_ACCOUNTS);
+        portState.setState(SshListenerStatus.NO_ACCOUNTS);
         if (present != null) {
             try {
                 present.close();
@@ -180,7 +180,7 @@ public final class SshService implements Capability {
 
     @Override
     public void close() {
-        changes.forEach(Subscription::close);
+        changes.forEach(ListenerRegistration::close);
         portExecutor.execute(this::closePort);
         portExecutor.shutdown();
         try {

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
@@ -15,11 +15,11 @@ import org.trestle.store.StoreException;
 /** Reads a whole archive in order, also while records are being deleted from it. Its methods block. */
 final class ArchivePager {
     private final Store store;
-    private final ArchiveName archive;
+    private final ArchiveIdentifier archive;
     private @Nullable ArchiveRecord last;
     private boolean complete;
 
-    ArchivePager(Store store, ArchiveName archive) {
+    ArchivePager(Store store, ArchiveIdentifier archive) {
         this.store = store;
         this.archive = archive;
     }

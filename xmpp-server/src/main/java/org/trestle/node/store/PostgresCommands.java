@@ -11,29 +11,29 @@ import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.PageOptions;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmTracker;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.store.postgres.PostgresControl;
-import org.trestle.store.postgres.PostgresControl.Usage;
+import org.trestle.store.postgres.PostgresAdminOperations;
+import org.trestle.store.postgres.PostgresAdminOperations.Usage;
+import org.trestle.store.postgres.PostgresArchiveStorage;
 import org.trestle.store.postgres.PostgresLocation;
 import org.trestle.store.postgres.PostgresSettings;
-import org.trestle.store.postgres.PostgresTier;
 
 /**
  * The {@code xmpp store postgres} commands, and the check of the PostgreSQL database that {@code trestle doctor} runs.
  */
-public final class PostgresCommands implements Capability {
+public final class PostgresCommands implements Subsystem {
     private static final int MAX_KEEP_DAYS = 36_500;
 
     /**
@@ -89,15 +89,15 @@ public final class PostgresCommands implements Capability {
             .exit(status -> status.problem() == null ? 0 : 1);
 
     private final Cluster cluster;
-    private final PostgresControl control;
+    private final PostgresAdminOperations control;
 
-    public PostgresCommands(Cluster cluster, PostgresControl control) {
+    public PostgresCommands(Cluster cluster, PostgresAdminOperations control) {
         this.cluster = cluster;
         this.control = control;
     }
 
     /** Returns the source of the alarm for an unusable database. {@code node} is the name of this node. */
-    public static AlarmTracker.Source alarms(String node, PostgresTier tier) {
+    public static AlarmTracker.Source alarms(String node, PostgresArchiveStorage tier) {
         return () -> Stream.ofNullable(tier.problem())
                 .map(problem -> new Alarm(
                         Alarm.DATABASE_UNAVAILABLE,
@@ -146,12 +146,12 @@ public final class PostgresCommands implements Capability {
         }
         try {
             return new Status(settings, control.evictedBefore(), control.inspect(settings.location()), null);
-        } catch (PostgresControl.RefusedException unusable) {
+        } catch (PostgresAdminOperations.RefusedException unusable) {
             return new Status(settings, control.evictedBefore(), null, unusable.getMessage());
         }
     }
 
-    private Confirmation enable(Request request) throws ConsoleException, IOException {
+    private Confirmation enable(ConsoleRequest request) throws ConsoleException, IOException {
         PostgresSettings current = PostgresSettings.of(cluster.tables());
         String days = request.option("--keep-days");
         int keepDays = days != null
@@ -168,21 +168,21 @@ public final class PostgresCommands implements Capability {
         }
         try {
             commit(control.prepare(new PostgresSettings(location, keepDays), request.has("--force")));
-        } catch (PostgresControl.RefusedException refused) {
+        } catch (PostgresAdminOperations.RefusedException refused) {
             throw new ConsoleException(ErrorCategory.CONFLICT, refused.getMessage() + "; nothing was changed", refused);
         }
         return Confirmation.of(
                 "the archives are being copied to " + location + "; \"xmpp store postgres status\" shows the progress");
     }
 
-    private Confirmation disable(Request request) throws ConsoleException {
+    private Confirmation disable(ConsoleRequest request) throws ConsoleException {
         if (PostgresSettings.of(cluster.tables()) == null) {
             throw new ConsoleException(
                     ErrorCategory.MISSING, "no database is configured; \"xmpp store postgres enable\" sets one");
         }
         try {
             commit(control.disconnect(request.has("--force")));
-        } catch (PostgresControl.RefusedException refused) {
+        } catch (PostgresAdminOperations.RefusedException refused) {
             throw new ConsoleException(ErrorCategory.CONFLICT, String.valueOf(refused.getMessage()), refused);
         }
         return Confirmation.of(
@@ -197,31 +197,34 @@ public final class PostgresCommands implements Capability {
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<DiagnosticFinding> findings() {
         Status status = status();
         Usage usage = status.usage();
         if (status.problem() != null) {
-            return List.of(new Finding(
-                    Finding.Layer.SERVICE, Set.of(), status.problem() + "; older history cannot be read", REMEDY));
+            return List.of(new DiagnosticFinding(
+                    DiagnosticFinding.Layer.SERVICE,
+                    Set.of(),
+                    status.problem() + "; older history cannot be read",
+                    REMEDY));
         }
         if (usage == null) {
             return List.of();
         }
         return List.of(
                 usage.backlog() < BACKLOG_WARNING
-                        ? Finding.verified(
-                                Finding.Layer.SERVICE,
+                        ? DiagnosticFinding.verified(
+                                DiagnosticFinding.Layer.SERVICE,
                                 Set.of(),
                                 "PostgreSQL accepts this node and holds " + usage.records() + " archived records")
-                        : new Finding(
-                                Finding.Layer.SERVICE,
+                        : new DiagnosticFinding(
+                                DiagnosticFinding.Layer.SERVICE,
                                 Set.of(),
                                 "PostgreSQL lacks " + usage.backlog() + " writes, which the nodes keep meanwhile",
                                 "if \"xmpp store postgres status\" shows that this number does not fall, check the load of the database"));
     }
 
     @Override
-    public Set<DiagnosedFunction> diagnosedFunctions() {
+    public Set<HealthCheckCategory> diagnosedFunctions() {
         return Set.of();
     }
 }

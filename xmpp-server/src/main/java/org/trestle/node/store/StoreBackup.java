@@ -11,11 +11,11 @@ import org.trestle.node.backup.BackupSection;
 import org.trestle.node.console.Await;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.store.ArchiveEntry;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveRecord;
-import org.trestle.store.KeyQuery;
-import org.trestle.store.KeyedPage;
-import org.trestle.store.KeyedRecord;
+import org.trestle.store.KeyValueQuery;
+import org.trestle.store.KeyValueQueryResult;
+import org.trestle.store.KeyValueRecord;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.StoreWrite;
 import org.trestle.store.codec.OperationCodec;
@@ -61,10 +61,10 @@ public final class StoreBackup implements BackupSection {
                 }
             }
         }
-        for (List<ArchiveName> names = archives(new ArchiveName("", ""));
+        for (List<ArchiveIdentifier> names = archives(new ArchiveIdentifier("", ""));
                 !names.isEmpty();
                 names = archives(last(names))) {
-            for (ArchiveName archive : names) {
+            for (ArchiveIdentifier archive : names) {
                 if (isSaved.test(archive.owner())) {
                     saveArchive(archive, out);
                 }
@@ -76,7 +76,7 @@ public final class StoreBackup implements BackupSection {
         return await(store.locally(copy -> copy.completeEngine().keyOwnersAfter(after, NAMES_PER_READ), List.of()));
     }
 
-    private List<ArchiveName> archives(ArchiveName after) throws ConsoleException {
+    private List<ArchiveIdentifier> archives(ArchiveIdentifier after) throws ConsoleException {
         return await(store.archivesAfter(after, NAMES_PER_READ));
     }
 
@@ -85,20 +85,20 @@ public final class StoreBackup implements BackupSection {
      * is safe because the quota limits their size.
      */
     private void saveKeyed(String owner, EntryWriter out) throws IOException, ConsoleException {
-        List<KeyedRecord> records = new ArrayList<>();
+        List<KeyValueRecord> records = new ArrayList<>();
         for (boolean complete = false; !complete; ) {
-            KeyedPage page = await(store.read(KeyQuery.prefix(owner, "")
+            KeyValueQueryResult page = await(store.read(KeyValueQuery.prefix(owner, "")
                     .after(records.isEmpty() ? "" : last(records).key())));
             records.addAll(page.records());
             complete = page.complete();
         }
-        records.sort(Comparator.comparingLong(KeyedRecord::sequence));
-        for (KeyedRecord record : records) {
+        records.sort(Comparator.comparingLong(KeyValueRecord::sequence));
+        for (KeyValueRecord record : records) {
             write(owner, List.of(new StoreOperation.Put(owner, record.key(), record.value())), out);
         }
     }
 
-    private void saveArchive(ArchiveName archive, EntryWriter out) throws IOException, ConsoleException {
+    private void saveArchive(ArchiveIdentifier archive, EntryWriter out) throws IOException, ConsoleException {
         ArchivePager pages = new ArchivePager(store, archive);
         for (List<ArchiveRecord> page = pages.next(); !page.isEmpty(); page = pages.next()) {
             List<StoreOperation> imports = new ArrayList<>();

@@ -6,30 +6,30 @@ import java.util.List;
 import java.util.Set;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.StoreWrite;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.replica.StoreHealth;
 import org.trestle.store.replica.StoreLimits;
 import org.trestle.store.sqlite.OperationBatch;
-import org.trestle.store.sqlite.StoreTotals;
+import org.trestle.store.sqlite.StorageUsageTotals;
 import org.trestle.xmpp.jid.BareJid;
 
 /** The {@code xmpp store} commands, and the check of the store that {@code trestle doctor} runs. */
-public final class StoreCommands implements Capability {
+public final class StoreCommands implements Subsystem {
     private static final String FORCE = "--force";
     private static final String ACCEPT_LOSS = "--accept-loss";
     private static final String OFF = "off";
@@ -100,17 +100,17 @@ public final class StoreCommands implements Capability {
         return Await.done(MemberReplicaHealth.survey(cluster, store), SURVEY_TIMEOUT);
     }
 
-    private StoreReport status(Request request) throws ConsoleException {
+    private StoreReport status(ConsoleRequest request) throws ConsoleException {
         return new StoreReport(store.isAvailable(), store.admits(), survey());
     }
 
-    private StoreTotals usage(Request request) throws ConsoleException {
+    private StorageUsageTotals usage(ConsoleRequest request) throws ConsoleException {
         String owner = request.argumentOrNull(0) == null ? null : owner(request);
         ReadBarrier.await(cluster, request);
         return StoreBackup.await(store.totals(owner));
     }
 
-    private static String owner(Request request) throws ConsoleException {
+    private static String owner(ConsoleRequest request) throws ConsoleException {
         try {
             return BareJid.of(request.argument(0)).toString();
         } catch (IllegalArgumentException invalid) {
@@ -121,7 +121,7 @@ public final class StoreCommands implements Capability {
         }
     }
 
-    StoreLimits limits(Request request) throws ConsoleException {
+    StoreLimits limits(ConsoleRequest request) throws ConsoleException {
         ReadBarrier.await(cluster, request);
         StoreLimits old = StoreLimits.of(cluster.tables());
         StoreLimits limits = new StoreLimits(
@@ -150,7 +150,7 @@ public final class StoreCommands implements Capability {
                 store.locally(copy -> copy.completeEngine().hasOverdueRecords(before, limits.archiveBytes()), false));
     }
 
-    private static int retention(Request request, int unchanged) throws ConsoleException {
+    private static int retention(ConsoleRequest request, int unchanged) throws ConsoleException {
         String text = request.option("--retention");
         if (text == null || text.equals(OFF)) {
             return text == null ? unchanged : 0;
@@ -163,20 +163,20 @@ public final class StoreCommands implements Capability {
         return days;
     }
 
-    private static long size(Request request, String option, long unchanged) throws ConsoleException {
+    private static long size(ConsoleRequest request, String option, long unchanged) throws ConsoleException {
         String text = request.option(option);
         return text == null ? unchanged : ByteSizeFormat.parse(option, text);
     }
 
-    Confirmation erase(Request request) throws ConsoleException {
+    Confirmation erase(ConsoleRequest request) throws ConsoleException {
         String owner = owner(request);
         ReadBarrier.await(cluster, request);
         StoreWrite write = store.write();
         long messages = 0;
         // List all archives of this owner, instead of computing the archive's name. For a room, the name cannot be
         // computed from the JID alone.
-        for (ArchiveName archive :
-                StoreBackup.await(store.archivesAfter(new ArchiveName(owner, ""), MAX_ARCHIVES_PER_OWNER))) {
+        for (ArchiveIdentifier archive :
+                StoreBackup.await(store.archivesAfter(new ArchiveIdentifier(owner, ""), MAX_ARCHIVES_PER_OWNER))) {
             if (archive.owner().equals(owner)) {
                 messages += StoreBackup.await(store.query(
                                 ArchiveQuery.of(archive).max(0).counted(true).build()))
@@ -198,8 +198,8 @@ public final class StoreCommands implements Capability {
         return Confirmation.of("deleted " + subject);
     }
 
-    private Confirmation verify(Request request) throws ConsoleException {
-        StoreRecordSequenceHead head = store.head();
+    private Confirmation verify(ConsoleRequest request) throws ConsoleException {
+        LatestStoreWritePosition head = store.head();
         long end = head == null ? 0 : head.sequence();
         long records = 0;
         for (long position = 0; position < end; ) {
@@ -213,7 +213,7 @@ public final class StoreCommands implements Capability {
         return Confirmation.of("read " + records + " records from this node's store; all checksums are correct");
     }
 
-    private Confirmation rebuild(Request request) throws ConsoleException {
+    private Confirmation rebuild(ConsoleRequest request) throws ConsoleException {
         if (store.head() == null) {
             return Confirmation.of("the store is empty, so there is nothing to rebuild");
         }
@@ -240,24 +240,25 @@ public final class StoreCommands implements Capability {
     }
 
     @Override
-    public List<Finding> findings() throws ConsoleException {
+    public List<DiagnosticFinding> findings() throws ConsoleException {
         if (store.head() == null) {
             return List.of();
         }
         List<MemberReplicaHealth> members = survey();
         boolean anyComplete = members.stream().anyMatch(MemberReplicaHealth::isComplete);
-        List<Finding> findings = new ArrayList<>();
+        List<DiagnosticFinding> findings = new ArrayList<>();
         for (MemberReplicaHealth member : members) {
             StoreHealth health = member.health();
             if (health == null) {
                 continue;
             }
             for (Alarm alarm : StoreAlarms.of(member.name(), health, store.limits(), !anyComplete)) {
-                findings.add(new Finding(Finding.Layer.MACHINE, Set.of(), alarm.description(), alarm.remedy()));
+                findings.add(new DiagnosticFinding(
+                        DiagnosticFinding.Layer.MACHINE, Set.of(), alarm.description(), alarm.remedy()));
             }
             if (health.state() == StoreHealth.State.CATCHING_UP && anyComplete) {
-                findings.add(new Finding(
-                        Finding.Layer.CLUSTER,
+                findings.add(new DiagnosticFinding(
+                        DiagnosticFinding.Layer.CLUSTER,
                         Set.of(),
                         member.name() + " is still copying the archives from the other members",
                         "keep the other members running until \"xmpp store status\" shows its copy as complete"));
@@ -268,10 +269,10 @@ public final class StoreCommands implements Capability {
                 .map(MemberReplicaHealth::name)
                 .toList();
         if (!silent.isEmpty()) {
-            findings.add(Finding.silentNodes(silent));
+            findings.add(DiagnosticFinding.silentNodes(silent));
         } else if (findings.isEmpty()) {
-            findings.add(Finding.verified(
-                    Finding.Layer.CLUSTER,
+            findings.add(DiagnosticFinding.verified(
+                    DiagnosticFinding.Layer.CLUSTER,
                     Set.of(),
                     "every member has a complete copy of the archives, and room for more"));
         }
@@ -279,7 +280,7 @@ public final class StoreCommands implements Capability {
     }
 
     @Override
-    public Set<DiagnosedFunction> diagnosedFunctions() {
+    public Set<HealthCheckCategory> diagnosedFunctions() {
         return Set.of();
     }
 }

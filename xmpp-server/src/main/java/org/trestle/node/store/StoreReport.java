@@ -5,7 +5,7 @@ import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.store.replica.StoreHealth;
 import org.trestle.store.replica.StoreLimits;
-import org.trestle.store.sqlite.StoreTotals;
+import org.trestle.store.sqlite.StorageUsageTotals;
 
 /**
  * The result of {@code xmpp store status}. This class also defines the output fields of the other {@code xmpp store}
@@ -46,22 +46,22 @@ record StoreReport(boolean available, boolean admits, List<MemberReplicaHealth> 
                     report -> report.members.stream().map(StoreReport::line).toList())
             .with("nodes", OutputSchema.list(MEMBER), StoreReport::members);
 
-    static final OutputFields<StoreTotals> TOTALS = OutputFields.<StoreTotals>of()
-            .with("Archives", "archives", OutputSchema.NUMBER, StoreTotals::archives)
-            .with("Archived messages", "archivedMessages", OutputSchema.NUMBER, StoreTotals::archiveRecords)
+    static final OutputFields<StorageUsageTotals> TOTALS = OutputFields.<StorageUsageTotals>of()
+            .with("Archives", "archives", OutputSchema.NUMBER, StorageUsageTotals::archives)
+            .with("Archived messages", "archivedMessages", OutputSchema.NUMBER, StorageUsageTotals::archiveRecords)
             .with(
                     "Size of the archives",
                     "archiveSize",
                     OutputSchema.TEXT,
                     totals -> ByteSizeFormat.format(totals.archiveBytes()))
-            .with("archiveBytes", OutputSchema.NUMBER, StoreTotals::archiveBytes)
-            .with("Profile records", "profileRecords", OutputSchema.NUMBER, StoreTotals::keyedRecords)
+            .with("archiveBytes", OutputSchema.NUMBER, StorageUsageTotals::archiveBytes)
+            .with("Profile records", "profileRecords", OutputSchema.NUMBER, StorageUsageTotals::keyedRecords)
             .with(
                     "Size of the profiles",
                     "profileSize",
                     OutputSchema.TEXT,
                     totals -> ByteSizeFormat.format(totals.keyedBytes()))
-            .with("profileBytes", OutputSchema.NUMBER, StoreTotals::keyedBytes);
+            .with("profileBytes", OutputSchema.NUMBER, StorageUsageTotals::keyedBytes);
 
     static final OutputFields<StoreLimits> LIMITS = OutputFields.<StoreLimits>of()
             .with(

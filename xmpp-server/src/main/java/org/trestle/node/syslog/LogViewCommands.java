@@ -9,9 +9,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.console.Request;
 import org.trestle.node.console.TimeArgument;
 import org.trestle.node.diagnostics.log.LogBuffer;
 import org.trestle.node.diagnostics.log.LogLine;
@@ -86,12 +86,12 @@ final class LogViewCommands {
                         LogViewCommands::follow));
     }
 
-    private List<LogLine> tail(Request request) throws ConsoleException {
+    private List<LogLine> tail(ConsoleRequest request) throws ConsoleException {
         String count = request.argumentOrNull(0);
         return last(count == null ? DEFAULT_TAIL_LINES : number(count, 1, LogBuffer.MAX_LINES, "a number of lines"), 0);
     }
 
-    private List<LogLine> page(Request request) throws ConsoleException {
+    private List<LogLine> page(ConsoleRequest request) throws ConsoleException {
         String page = request.argumentOrNull(0);
         int max = LogBuffer.MAX_LINES / PAGE_LINES;
         return last(PAGE_LINES, page == null ? 0 : number(page, 1, max, "a page number") - 1);
@@ -107,7 +107,7 @@ final class LogViewCommands {
         throw new ConsoleException("\"" + text + "\" is not " + subject + " from " + min + " to " + max);
     }
 
-    private List<LogLine> search(Request request) {
+    private List<LogLine> search(ConsoleRequest request) {
         String text = String.join(" ", request.arguments()).toLowerCase(Locale.ROOT);
         return buffer.since(0).lines().stream()
                 .filter(line -> line.toString().toLowerCase(Locale.ROOT).contains(text))
@@ -120,7 +120,7 @@ final class LogViewCommands {
         return all.subList(Math.max(0, end - count), end);
     }
 
-    private List<LogLine> follow(Request request) throws ConsoleException, IOException {
+    private List<LogLine> follow(ConsoleRequest request) throws ConsoleException, IOException {
         boolean program = request.batch();
         @Nullable String option = request.option("--for");
         Duration time =

@@ -11,13 +11,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.net.RemoteServerTrustManager;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.settings.LocalSyslogSettings;
 import org.trestle.node.settings.LocalSyslogSettings.Server;
@@ -25,7 +25,7 @@ import org.trestle.node.settings.LocalSyslogSettings.Transport;
 import org.trestle.node.shell.ConsoleException;
 
 /** The {@code syslog} commands, which configure log forwarding and show recent log lines. */
-public final class SyslogCommands implements Capability {
+public final class SyslogCommands implements Subsystem {
 
     /**
      * A syslog server and the state of its sender.
@@ -119,7 +119,7 @@ public final class SyslogCommands implements Capability {
                         (commands, request) -> commands.enable(false)));
     }
 
-    private Confirmation add(Request request) throws ConsoleException, IOException {
+    private Confirmation add(ConsoleRequest request) throws ConsoleException, IOException {
         String file = request.argumentOrNull(2);
         Transport transport = transport(request.option("--transport"), file == null ? Transport.TCP : Transport.TLS);
         if (file != null && transport != Transport.TLS) {
@@ -166,7 +166,7 @@ public final class SyslogCommands implements Capability {
         return host;
     }
 
-    private static int port(Request request, int defaultValue) throws ConsoleException {
+    private static int port(ConsoleRequest request, int defaultValue) throws ConsoleException {
         String text = request.argumentOrNull(1);
         if (text == null) {
             return defaultValue;
@@ -174,7 +174,7 @@ public final class SyslogCommands implements Capability {
         return LogViewCommands.number(text, 1, 65535, "a port");
     }
 
-    private Confirmation delete(Request request) throws ConsoleException {
+    private Confirmation delete(ConsoleRequest request) throws ConsoleException {
         String host = host(request.argument(0));
         List<Server> matching = changes.current().syslog().servers().stream()
                 .filter(server -> server.host().equals(host))

@@ -24,15 +24,19 @@ import org.trestle.turn.probe.RelayProbeResult;
 public final class ClusterRelayProber {
     private static final Duration LIFETIME = Duration.ofMinutes(5);
 
-    private final ClusterRelays relays;
-    private final TurnTables tables;
+    private final ClusterRelayRegistry relays;
+    private final ReplicatedTurnCredentialStore tables;
     private final Supplier<Instant> clock;
     private final SecureRandom random;
 
     /** One probe and its result. */
     public record ProbeReport(String from, String to, Protocol transport, RelayProbeResult verdict) {}
 
-    public ClusterRelayProber(ClusterRelays relays, TurnTables tables, Supplier<Instant> clock, SecureRandom random) {
+    public ClusterRelayProber(
+            ClusterRelayRegistry relays,
+            ReplicatedTurnCredentialStore tables,
+            Supplier<Instant> clock,
+            SecureRandom random) {
         this.relays = relays;
         this.tables = tables;
         this.clock = clock;
@@ -47,7 +51,7 @@ public final class ClusterRelayProber {
      *     no other
      */
     public List<ProbeReport> run(String from, String to, List<Protocol> transports) throws ConsoleException {
-        List<ClusterRelays.KnownRelay> alive = relays.all().stream()
+        List<ClusterRelayRegistry.KnownRelay> alive = relays.all().stream()
                 .filter(each -> each.alive() && each.relay().accepting())
                 .toList();
         if (alive.isEmpty()) {
@@ -67,12 +71,12 @@ public final class ClusterRelayProber {
                     "there is no key for issuing credentials; type \"turn credentials rotate\"");
         }
         RelayProbe probe = new RelayProbe(new ProbeLogin(issued.username(), issued.password()), random);
-        ClusterRelays.KnownRelay first = from.isEmpty() ? alive.get(0) : named(from);
-        List<ClusterRelays.KnownRelay> others = to.isEmpty()
+        ClusterRelayRegistry.KnownRelay first = from.isEmpty() ? alive.get(0) : named(from);
+        List<ClusterRelayRegistry.KnownRelay> others = to.isEmpty()
                 ? alive.stream().filter(each -> !each.equals(first)).toList()
                 : List.of(named(to));
         List<ProbeReport> results = new ArrayList<>();
-        for (ClusterRelays.KnownRelay other : others.isEmpty() ? List.of(first) : others) {
+        for (ClusterRelayRegistry.KnownRelay other : others.isEmpty() ? List.of(first) : others) {
             for (Protocol transport : transports) {
                 if (transport != Protocol.TLS
                         || (first.relay().tlsPort() != 0 && other.relay().tlsPort() != 0)) {
@@ -84,8 +88,8 @@ public final class ClusterRelayProber {
         return results;
     }
 
-    private ClusterRelays.KnownRelay named(String name) throws ConsoleException {
-        for (ClusterRelays.KnownRelay each : relays.all()) {
+    private ClusterRelayRegistry.KnownRelay named(String name) throws ConsoleException {
+        for (ClusterRelayRegistry.KnownRelay each : relays.all()) {
             if (each.name().equals(name) || each.relay().node().value().equals(name)) {
                 return each;
             }
@@ -94,7 +98,8 @@ public final class ClusterRelayProber {
                 ErrorCategory.MISSING, "no node named \"" + name + "\" has a relay; \"turn relays\" lists them");
     }
 
-    private static ProbeTarget target(ClusterRelays.KnownRelay known, Protocol transport) throws ConsoleException {
+    private static ProbeTarget target(ClusterRelayRegistry.KnownRelay known, Protocol transport)
+            throws ConsoleException {
         // Prefer the relay's private address, because many NATs do not let a node reach the public addresses of its own
         // site. Public addresses are tested by the separate probe from outside.
         String direct = known.relay().directHost();

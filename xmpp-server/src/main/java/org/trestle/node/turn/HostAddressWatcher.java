@@ -18,12 +18,12 @@ final class HostAddressWatcher {
     private static final Logger log = LoggerFactory.getLogger(HostAddressWatcher.class);
     private static final long POLL_INTERVAL_SECONDS = 10;
 
-    private final RelayPlan plan;
+    private final RelayAddressPlan plan;
     private final Consumer<Set<InetAddress>> changed;
     private Set<InetAddress> last;
     private volatile boolean stopped;
 
-    private HostAddressWatcher(RelayPlan plan, Consumer<Set<InetAddress>> changed, Set<InetAddress> last) {
+    private HostAddressWatcher(RelayAddressPlan plan, Consumer<Set<InetAddress>> changed, Set<InetAddress> last) {
         this.plan = plan;
         this.changed = changed;
         this.last = last;
@@ -33,7 +33,7 @@ final class HostAddressWatcher {
      * Returns the addresses that currently belong to this host, including the relay's public address. The relay
      * restricts relaying to these addresses.
      */
-    static Set<InetAddress> of(RelayPlan plan) throws ConsoleException {
+    static Set<InetAddress> of(RelayAddressPlan plan) throws ConsoleException {
         Set<InetAddress> own = new HashSet<>(plan.listen());
         RelayAddressPlanner.hostAddresses().stream()
                 .filter(address -> !address.isLoopbackAddress())
@@ -43,7 +43,7 @@ final class HostAddressWatcher {
     }
 
     /** Returns the local and public addresses of the relayed ports. */
-    static Set<InetAddress> relayed(RelayPlan plan) {
+    static Set<InetAddress> relayed(RelayAddressPlan plan) {
         Set<InetAddress> relayed = new HashSet<>();
         for (InetAddress address : new InetAddress[] {plan.relayIpv4(), plan.relayIpv6(), plan.publicAddress()}) {
             if (address != null) {
@@ -56,7 +56,7 @@ final class HostAddressWatcher {
     /**
      * Calls {@code changed} whenever the addresses change, starting from {@code first}, until {@link #stop} is called.
      */
-    static HostAddressWatcher watch(RelayPlan plan, Set<InetAddress> first, Consumer<Set<InetAddress>> changed) {
+    static HostAddressWatcher watch(RelayAddressPlan plan, Set<InetAddress> first, Consumer<Set<InetAddress>> changed) {
         HostAddressWatcher watch = new HostAddressWatcher(plan, changed, first);
         watch.scheduleNext();
         return watch;

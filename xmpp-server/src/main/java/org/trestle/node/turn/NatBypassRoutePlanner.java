@@ -43,7 +43,7 @@ final class NatBypassRoutePlanner {
      * Returns the local address at which the cluster's other relays reach this relay without crossing a NAT. Returns an
      * empty string unless the relay is bound to the address that its node uses for cluster traffic.
      */
-    static String directHost(RelayPlan plan, Set<InetAddress> clusterAddresses) {
+    static String directHost(RelayAddressPlan plan, Set<InetAddress> clusterAddresses) {
         InetAddress bound = bound(plan);
         return bound != null && clusterAddresses.contains(bound) ? NetUtil.toAddressString(bound) : "";
     }
@@ -52,7 +52,7 @@ final class NatBypassRoutePlanner {
      * Returns the route that lets a relay send to its own relayed ports without crossing the NAT. The list is empty if
      * the relay has no public address.
      */
-    static List<NatBypassRoute> own(RelayPlan plan) {
+    static List<NatBypassRoute> own(RelayAddressPlan plan) {
         InetAddress advertised = plan.publicAddress();
         return advertised == null
                 ? List.of()
@@ -64,10 +64,10 @@ final class NatBypassRoutePlanner {
      * announce their private address ({@code directHost}), because the receiver has to map the sender's private address
      * back to its public one.
      */
-    static List<NatBypassRoute> toOthers(RelayAnnouncement self, List<RelayAnnouncement> relays) {
+    static List<NatBypassRoute> toOthers(AdvertisedRelayStatus self, List<AdvertisedRelayStatus> relays) {
         List<NatBypassRoute> routes = new ArrayList<>();
         if (!self.directHost().isEmpty()) {
-            for (RelayAnnouncement relay : relays) {
+            for (AdvertisedRelayStatus relay : relays) {
                 if (!relay.node().equals(self.node())) {
                     routes.addAll(route(parse(relay.host()), parse(relay.directHost()), relay.relayPorts(), false));
                 }
@@ -86,7 +86,7 @@ final class NatBypassRoutePlanner {
     }
 
     /** Returns the local address to which the relayed ports are bound, for the IP version of the advertised address. */
-    private static @Nullable InetAddress bound(RelayPlan plan) {
+    private static @Nullable InetAddress bound(RelayAddressPlan plan) {
         return plan.advertisedAddress() instanceof Inet4Address ? plan.relayIpv4() : plan.relayIpv6();
     }
 

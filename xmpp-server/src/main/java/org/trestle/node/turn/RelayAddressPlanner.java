@@ -31,7 +31,7 @@ public final class RelayAddressPlanner {
      * @param preferred the address at which others reach the node; used for relayed ports if the relay listens on all
      *     addresses
      */
-    public static RelayPlan plan(
+    public static RelayAddressPlan plan(
             TurnConfig config, LocalTurnSettings state, String defaultAddress, String preferred, Resolver resolver)
             throws ConsoleException {
         List<String> specs = state.listen() != null ? state.listen() : config.listen();
@@ -54,7 +54,7 @@ public final class RelayAddressPlanner {
             throw new ConsoleException("the relay has no " + family + " address that " + publicAddress
                     + " could map to; \"turn listen\" sets its addresses");
         }
-        return new RelayPlan(
+        return new RelayAddressPlan(
                 specs,
                 listen,
                 config.port(),

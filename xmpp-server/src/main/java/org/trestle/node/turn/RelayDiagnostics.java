@@ -2,12 +2,12 @@ package org.trestle.node.turn;
 
 import java.util.List;
 import java.util.Set;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.DiagnosticFinding.Layer;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.ClusterRelayProber.ProbeReport;
-import org.trestle.node.turn.ClusterRelays.KnownRelay;
+import org.trestle.node.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.turn.probe.ProbeTarget;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.turn.probe.RelayProbeResult.Outcome;
@@ -17,26 +17,26 @@ import org.trestle.turn.probe.RelayProbeResult.Outcome;
  * Blocking.
  */
 final class RelayDiagnostics {
-    private static final Set<DiagnosedFunction> MEDIA = Set.of(DiagnosedFunction.MEDIA);
+    private static final Set<HealthCheckCategory> MEDIA = Set.of(HealthCheckCategory.MEDIA);
 
-    private final TurnControl turn;
+    private final TurnAdminOperations turn;
     private final boolean hasEdges;
 
     /**
      * @param hasEdges whether the cluster has edge proxies, whose relays can serve both internal and external clients
      */
-    RelayDiagnostics(TurnControl turn, boolean hasEdges) {
+    RelayDiagnostics(TurnAdminOperations turn, boolean hasEdges) {
         this.hasEdges = hasEdges;
         this.turn = turn;
     }
 
-    List<Finding> now() throws ConsoleException {
+    List<DiagnosticFinding> now() throws ConsoleException {
         List<KnownRelay> alive = turn.relays().stream()
                 .filter(known -> known.alive() && known.relay().accepting())
                 .toList();
-        TurnControl.RelayStatus here = turn.status();
+        TurnAdminOperations.RelayStatus here = turn.status();
         if (turn.enabled() && !here.running()) {
-            return List.of(new Finding(
+            return List.of(new DiagnosticFinding(
                     Layer.SERVICE,
                     alive.isEmpty() && !hasEdges ? MEDIA : Set.of(),
                     here.message(),
@@ -46,7 +46,7 @@ final class RelayDiagnostics {
             return List.of();
         }
         if (alive.isEmpty()) {
-            return List.of(new Finding(
+            return List.of(new DiagnosticFinding(
                     Layer.SERVICE,
                     MEDIA,
                     "no node runs a relay: " + here.message(),
@@ -61,17 +61,18 @@ final class RelayDiagnostics {
                 }
             }
         }
-        return List.of(Finding.verified(Layer.NETWORK, Set.of(), "the relays forward packets inside the site"));
+        return List.of(
+                DiagnosticFinding.verified(Layer.NETWORK, Set.of(), "the relays forward packets inside the site"));
     }
 
-    private static Finding broken(ProbeReport probed, KnownRelay other) {
+    private static DiagnosticFinding broken(ProbeReport probed, KnownRelay other) {
         if (probed.verdict().outcome() == Outcome.REFUSED) {
-            return new Finding(
+            return new DiagnosticFinding(
                     Layer.LOGIN, MEDIA, probed.verdict().message(), "\"turn refusals\" says why it was refused");
         }
         ProbeTarget unreachable = probed.verdict().unreachable();
         if (unreachable != null) {
-            return new Finding(
+            return new DiagnosticFinding(
                     Layer.NETWORK,
                     MEDIA,
                     probed.verdict().message(),
@@ -80,7 +81,7 @@ final class RelayDiagnostics {
                             + " in the firewall, and check that \"turn public-ip\" there is the address that "
                             + "others reach; \"turn probe\" tests each transport");
         }
-        return new Finding(
+        return new DiagnosticFinding(
                 Layer.NETWORK,
                 MEDIA,
                 probed.verdict().message(),

@@ -18,7 +18,7 @@ public final class RelayDrainer implements AlternateServers {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     private final Timers timers;
-    private final ClusterRelays relays;
+    private final ClusterRelayRegistry relays;
     private final Runnable onComplete;
     private volatile @Nullable DrainRun round;
     private volatile boolean redirecting;
@@ -29,7 +29,7 @@ public final class RelayDrainer implements AlternateServers {
     private record DrainRun(IntSupplier remaining, long until, Instant deadline) {}
 
     /** @param onComplete called once for each drain that completes without being cancelled; it must not block */
-    public RelayDrainer(Timers timers, ClusterRelays relays, Runnable onComplete) {
+    public RelayDrainer(Timers timers, ClusterRelayRegistry relays, Runnable onComplete) {
         this.timers = timers;
         this.relays = relays;
         this.onComplete = onComplete;

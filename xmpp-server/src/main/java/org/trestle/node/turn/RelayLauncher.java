@@ -29,18 +29,18 @@ public final class RelayLauncher {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final TurnService.Dependencies dependencies;
-    private final TurnIdentity identity;
+    private final TurnTlsIdentityProvider identity;
     private final RelayEventLogger journal;
 
-    RelayLauncher(TurnService.Dependencies dependencies, TurnIdentity identity, RelayEventLogger journal) {
+    RelayLauncher(TurnService.Dependencies dependencies, TurnTlsIdentityProvider identity, RelayEventLogger journal) {
         this.dependencies = dependencies;
         this.identity = identity;
         this.journal = journal;
     }
 
-    RelayPlan plan(LocalTurnSettings now) throws ConsoleException {
+    RelayAddressPlan plan(LocalTurnSettings now) throws ConsoleException {
         NodeConfig.Listen listen = dependencies.node().listen();
-        RelayPlan plan = RelayAddressPlanner.plan(
+        RelayAddressPlan plan = RelayAddressPlanner.plan(
                 dependencies.config(),
                 now,
                 listen.address(),
@@ -74,12 +74,12 @@ public final class RelayLauncher {
     }
 
     /** Starts a relay with the settings in {@code now}. */
-    NodeRelay relay(LocalTurnSettings now, String realm, AlternateServers alternates) throws ConsoleException {
-        RelayPlan plan = plan(now);
+    EmbeddedTurnRelay relay(LocalTurnSettings now, String realm, AlternateServers alternates) throws ConsoleException {
+        RelayAddressPlan plan = plan(now);
         check(plan, null);
-        CompletionStage<NodeRelay> starting = NodeRelay.start(
+        CompletionStage<EmbeddedTurnRelay> starting = EmbeddedTurnRelay.start(
                 plan,
-                new NodeRelay.Dependencies(
+                new EmbeddedTurnRelay.Dependencies(
                         realm,
                         dependencies.tables()::credentials,
                         alternates,
@@ -87,7 +87,7 @@ public final class RelayLauncher {
                         identity.keys(),
                         servicePorts(),
                         dependencies.relays()::relayedPorts));
-        NodeRelay relay = awaitOrUndo(starting, TIMEOUT, late -> late.stop("starting it timed out"));
+        EmbeddedTurnRelay relay = awaitOrUndo(starting, TIMEOUT, late -> late.stop("starting it timed out"));
         TurnConfig config = dependencies.config();
         log.info(
                 "TURN relay on {} port {}{}, relayed ports {}-{}",
@@ -103,8 +103,8 @@ public final class RelayLauncher {
      * Moves a running relay to the addresses in {@code now}, and returns the number of allocations that ended as a
      * result.
      */
-    int move(NodeRelay running, LocalTurnSettings now) throws ConsoleException {
-        RelayPlan plan = plan(now);
+    int move(EmbeddedTurnRelay running, LocalTurnSettings now) throws ConsoleException {
+        RelayAddressPlan plan = plan(now);
         check(plan, running.plan());
         return await(running.move(plan));
     }
@@ -114,7 +114,7 @@ public final class RelayLauncher {
      *
      * @param runningPlan the plan of the running relay, whose ports are excluded; null if none is running
      */
-    public static void check(RelayPlan plan, @Nullable RelayPlan runningPlan) throws ConsoleException {
+    public static void check(RelayAddressPlan plan, @Nullable RelayAddressPlan runningPlan) throws ConsoleException {
         List<PortCheck.Port> ports = ports(plan);
         if (runningPlan != null) {
             ports.removeAll(ports(runningPlan));
@@ -123,7 +123,7 @@ public final class RelayLauncher {
         PortCheck.checkDatagrams(ports);
     }
 
-    private static List<PortCheck.Port> ports(RelayPlan plan) {
+    private static List<PortCheck.Port> ports(RelayAddressPlan plan) {
         List<PortCheck.Port> ports = new ArrayList<>();
         for (InetAddress address : plan.listen()) {
             ports.add(new PortCheck.Port("TURN", address, plan.port(), "trestle.turn.port"));

@@ -23,7 +23,7 @@ final class RelayLifecycle {
     private final TurnService.Dependencies dependencies;
     private final TurnConfig config;
     private final RelayLauncher launcher;
-    private final TurnIdentity identity;
+    private final TurnTlsIdentityProvider identity;
     private final Supplier<String> realm;
     private final RelayDrainer drain;
 
@@ -36,7 +36,7 @@ final class RelayLifecycle {
         return thread;
     });
     private volatile LocalTurnSettings state;
-    private volatile @Nullable NodeRelay relay;
+    private volatile @Nullable EmbeddedTurnRelay relay;
     private volatile @Nullable String failure;
     private final AtomicInteger ended = new AtomicInteger();
 
@@ -44,7 +44,7 @@ final class RelayLifecycle {
     RelayLifecycle(
             TurnService.Dependencies dependencies,
             RelayLauncher launcher,
-            TurnIdentity identity,
+            TurnTlsIdentityProvider identity,
             Supplier<String> realm,
             LocalTurnSettings state) {
         this.dependencies = dependencies;
@@ -82,7 +82,7 @@ final class RelayLifecycle {
 
     /** Returns the running relay, or null. */
     @Nullable
-    NodeRelay relay() {
+    EmbeddedTurnRelay relay() {
         return relay;
     }
 
@@ -159,7 +159,7 @@ final class RelayLifecycle {
     }
 
     private void move(LocalTurnSettings after) throws ConsoleException {
-        NodeRelay running = relay;
+        EmbeddedTurnRelay running = relay;
         if (running == null) {
             launcher.plan(after);
             return;
@@ -190,7 +190,7 @@ final class RelayLifecycle {
         try {
             withLock(() -> {
                 identity.renew(state);
-                NodeRelay running = relay;
+                EmbeddedTurnRelay running = relay;
                 if (running != null && !running.realm().equals(realm.get())) {
                     log.info("the realm changed to {}; restarting the relay", realm.get());
                     stop("the realm has changed");
@@ -216,7 +216,7 @@ final class RelayLifecycle {
     }
 
     private void stop(String reason) throws ConsoleException {
-        NodeRelay running = relay;
+        EmbeddedTurnRelay running = relay;
         if (running != null) {
             relay = null;
             RelayLauncher.await(running.stop(reason));
@@ -239,7 +239,7 @@ final class RelayLifecycle {
     /** Refuses new allocations, and stops the relay when none are left or after {@code timeout}. */
     void drain(Duration timeout) throws ConsoleException {
         withLock(() -> {
-            NodeRelay running = relay;
+            EmbeddedTurnRelay running = relay;
             if (running == null) {
                 return;
             }
@@ -275,7 +275,7 @@ final class RelayLifecycle {
      * existing ones to end.
      */
     void finish() {
-        NodeRelay running = relay;
+        EmbeddedTurnRelay running = relay;
         if (running == null || config.drain().isZero() || running.quotas().total() == 0) {
             return;
         }

@@ -7,10 +7,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.turn.journal.RefusalSummary;
+import org.trestle.turn.journal.RejectedRequestSummary;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.relay.RelayRefusal;
 
@@ -28,7 +28,7 @@ public final class RelayRefusalCollector {
      *
      * @param line the summary, whose cause is the machine-readable label
      */
-    record NodeRefusal(String node, int code, RefusalSummary<String> line) {}
+    record NodeRefusal(String node, int code, RejectedRequestSummary<String> line) {}
 
     public RelayRefusalCollector(RelayEventLogger journal, Cluster cluster) {
         this.clusterQuery = new ClusterQuery(cluster);
@@ -40,7 +40,7 @@ public final class RelayRefusalCollector {
     }
 
     /** Returns the refusals, most recent first. */
-    List<NodeRefusal> all(Request request) throws ConsoleException {
+    List<NodeRefusal> all(ConsoleRequest request) throws ConsoleException {
         ClusterQuery.Replies answers = Await.done(clusterQuery.query(SUBJECT), TIMEOUT);
         answers.unresponsive()
                 .forEach(name -> request.progress(name + " does not answer: its relay's refusals are not shown"));
@@ -52,7 +52,7 @@ public final class RelayRefusalCollector {
                 .toList();
     }
 
-    private static List<String> row(RefusalSummary<RelayRefusal> line) {
+    private static List<String> row(RejectedRequestSummary<RelayRefusal> line) {
         @Nullable String username = line.username();
         return List.of(
                 RelayEventLogger.label(line.cause()),
@@ -70,7 +70,7 @@ public final class RelayRefusalCollector {
         return new NodeRefusal(
                 node,
                 Integer.parseInt(row.get(1)),
-                new RefusalSummary<>(
+                new RejectedRequestSummary<>(
                         row.get(0),
                         row.get(2),
                         username.isEmpty() ? null : username,

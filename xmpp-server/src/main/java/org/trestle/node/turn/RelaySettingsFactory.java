@@ -16,7 +16,7 @@ import org.trestle.turn.relay.PortPool;
 import org.trestle.turn.relay.RelaySettings;
 import org.trestle.turn.stun.TransportAddress;
 
-/** Converts a {@link RelayPlan}, which holds a relay's addresses and ports, into the settings of the TURN server. */
+/** Converts a {@link RelayAddressPlan}, which holds a relay's addresses and ports, into the settings of the TURN server. */
 final class RelaySettingsFactory {
     private static final int DEFAULT_LIFETIME = 600;
     private static final int MAX_LIFETIME = 3600;
@@ -25,7 +25,7 @@ final class RelaySettingsFactory {
 
     private RelaySettingsFactory() {}
 
-    static List<Listener> listeners(RelayPlan plan) {
+    static List<Listener> listeners(RelayAddressPlan plan) {
         List<Listener> listeners = new ArrayList<>();
         for (InetAddress address : plan.listen()) {
             InetSocketAddress usual = new InetSocketAddress(address, plan.port());
@@ -42,7 +42,7 @@ final class RelaySettingsFactory {
         return listeners;
     }
 
-    static NetSettings net(RelayPlan plan) {
+    static NetSettings net(RelayAddressPlan plan) {
         return new NetSettings(
                 listeners(plan),
                 plan.relayIpv4(),
@@ -54,7 +54,7 @@ final class RelaySettingsFactory {
                 from -> plan.config().proxies().stream().anyMatch(network -> network.contains(from)));
     }
 
-    static RelaySettings settings(RelayPlan plan, String realm) {
+    static RelaySettings settings(RelayAddressPlan plan, String realm) {
         TurnConfig.Quotas limits = plan.config().quotas();
         return new RelaySettings(
                 realm,
@@ -72,7 +72,7 @@ final class RelaySettingsFactory {
                 limits.challenges());
     }
 
-    static RelayServer.Addresses addresses(RelayPlan plan) {
+    static RelayServer.Addresses addresses(RelayAddressPlan plan) {
         return new RelayServer.Addresses(
                 plan.relayIpv4(),
                 plan.relayIpv6(),
@@ -84,7 +84,7 @@ final class RelaySettingsFactory {
      * Returns the address advertised for relayed ports: the public address if it has the same family, otherwise the
      * relay's local address.
      */
-    private static @Nullable TransportAddress advertisedAddress(RelayPlan plan, @Nullable InetAddress relay) {
+    private static @Nullable TransportAddress advertisedAddress(RelayAddressPlan plan, @Nullable InetAddress relay) {
         if (relay == null) {
             return null;
         }
@@ -95,7 +95,8 @@ final class RelaySettingsFactory {
         return TransportAddress.of(relay, 0);
     }
 
-    static PeerRules peers(RelayPlan plan, NodeRelay.Dependencies dependencies, PortPool ports, Set<InetAddress> own) {
+    static PeerRules peers(
+            RelayAddressPlan plan, EmbeddedTurnRelay.Dependencies dependencies, PortPool ports, Set<InetAddress> own) {
         TurnConfig config = plan.config();
         return new PeerRules(
                 new PeerRules.Settings(
@@ -110,7 +111,7 @@ final class RelaySettingsFactory {
     }
 
     /** Returns the ports of this host that clients must never reach through the relay. */
-    static Set<Integer> listening(RelayPlan plan, NodeRelay.Dependencies dependencies) {
+    static Set<Integer> listening(RelayAddressPlan plan, EmbeddedTurnRelay.Dependencies dependencies) {
         Set<Integer> listening = new HashSet<>(dependencies.services());
         listening.add(plan.port());
         listening.add(plan.tlsPort());

@@ -7,7 +7,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.turn.credentials.Revocation;
-import org.trestle.turn.credentials.SharedKey;
+import org.trestle.turn.credentials.TurnRestSharedSecret;
 
 /**
  * Stores the revocations of users' time-limited TURN credentials. These credentials are derived from shared keys. Each
@@ -40,7 +40,7 @@ final class RevocationStore {
     Map<String, Revocation> all() {
         Map<String, Revocation> all = new HashMap<>();
         for (Row row : tables.rows(TABLE)) {
-            Revocation revocation = TurnRowCodec.revocation(row);
+            Revocation revocation = TurnCredentialRowCodec.revocation(row);
             if (revocation != null) {
                 all.put(row.key(), revocation);
             }
@@ -56,10 +56,10 @@ final class RevocationStore {
      * Adds to {@code change} a row that revokes all credentials issued so far to the user {@code name}. {@code keys}
      * must be the complete current set of shared keys.
      */
-    void add(Change.Builder change, String name, Collection<SharedKey> keys) {
+    void add(Change.Builder change, String name, Collection<TurnRestSharedSecret> keys) {
         long generation = count(change, 1);
-        int newest = keys.stream().mapToInt(SharedKey::epoch).max().orElse(0);
-        change.put(TABLE, name, TurnRowCodec.encode(new Revocation(generation, newest)));
+        int newest = keys.stream().mapToInt(TurnRestSharedSecret::epoch).max().orElse(0);
+        change.put(TABLE, name, TurnCredentialRowCodec.encode(new Revocation(generation, newest)));
     }
 
     /**
@@ -72,8 +72,9 @@ final class RevocationStore {
 
     private long count(Change.Builder change, int more) {
         Row before = tables.get(COUNTER, LAST);
-        long count = TurnRowCodec.number(before) + more;
-        change.put(COUNTER, LAST, TurnRowCodec.encode(count), before == null ? Change.ABSENT : before.version());
+        long count = TurnCredentialRowCodec.number(before) + more;
+        change.put(
+                COUNTER, LAST, TurnCredentialRowCodec.encode(count), before == null ? Change.ABSENT : before.version());
         return count;
     }
 
@@ -81,15 +82,15 @@ final class RevocationStore {
      * Adds to {@code change} the deletion of obsolete revocations, whose shared keys have all been retired. The
      * revocation of the user {@code kept} is not deleted. {@code keys} must be the complete set of keys.
      */
-    void drop(Change.Builder change, Collection<SharedKey> keys, String kept) {
+    void drop(Change.Builder change, Collection<TurnRestSharedSecret> keys, String kept) {
         int oldest = keys.stream()
-                .filter(SharedKey::valid)
-                .mapToInt(SharedKey::epoch)
+                .filter(TurnRestSharedSecret::valid)
+                .mapToInt(TurnRestSharedSecret::epoch)
                 .min()
                 .orElse(0);
         int dropped = 0;
         for (Row row : tables.rows(TABLE)) {
-            Revocation revocation = row.key().equals(kept) ? null : TurnRowCodec.revocation(row);
+            Revocation revocation = row.key().equals(kept) ? null : TurnCredentialRowCodec.revocation(row);
             if (revocation != null && revocation.upToEpoch() < oldest && dropped++ < MAX_DELETES_PER_CHANGE) {
                 change.delete(TABLE, row.key(), row.version());
             }

@@ -10,15 +10,15 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
 import org.trestle.node.console.TimeArgument;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.ClusterRelayProber.ProbeReport;
-import org.trestle.node.turn.ClusterRelays.KnownRelay;
-import org.trestle.node.turn.TurnControl.RelayStatus;
+import org.trestle.node.turn.ClusterRelayRegistry.KnownRelay;
+import org.trestle.node.turn.TurnAdminOperations.RelayStatus;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
 
 /**
@@ -65,11 +65,11 @@ public final class TurnCommands {
             OutputFields.blocks("relays", RELAY, "no node runs a relay; start one with \"turn enable\"");
 
     private final Cluster cluster;
-    private final TurnControl turn;
+    private final TurnAdminOperations turn;
     private final RelayRefusalCollector refusals;
     private final TurnReconfigurer change;
 
-    public TurnCommands(Cluster cluster, TurnControl turn, RelayRefusalCollector refusals) {
+    public TurnCommands(Cluster cluster, TurnAdminOperations turn, RelayRefusalCollector refusals) {
         this.cluster = cluster;
         this.turn = turn;
         this.refusals = refusals;
@@ -139,12 +139,12 @@ public final class TurnCommands {
 
     private TurnStatus status() throws ConsoleException {
         RelayStatus now = turn.status();
-        Map<String, RefusalCount> refused = RefusalCount.of(turn.usage());
+        Map<String, RelayRejectionCount> refused = RelayRejectionCount.of(turn.usage());
         return new TurnStatus(
                 now, turn.usage(), List.copyOf(refused.values()), turn.journal().keys());
     }
 
-    private List<KnownRelay> relays(Request request) {
+    private List<KnownRelay> relays(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
         return turn.relays();
     }
@@ -171,7 +171,7 @@ public final class TurnCommands {
         return Confirmation.of("TURN server enabled on " + String.join(" ", now.listening()));
     }
 
-    private Confirmation disable(Request request) throws ConsoleException {
+    private Confirmation disable(ConsoleRequest request) throws ConsoleException {
         if (request.has(NOW) && request.option(WAIT) != null) {
             throw new ConsoleException("--now and --wait cannot be combined; nothing was changed");
         }
@@ -184,7 +184,7 @@ public final class TurnCommands {
                 "\"turn disable --now\" ends them, \"turn enable\" enables the relay again");
     }
 
-    private Confirmation drain(Request request) throws ConsoleException {
+    private Confirmation drain(ConsoleRequest request) throws ConsoleException {
         Duration wait = wait(request);
         if (!turn.status().running()) {
             throw new ConsoleException(turn.status().message());
@@ -206,7 +206,7 @@ public final class TurnCommands {
                 + " remain, and it stops when they have ended, at " + now.deadline() + " at the latest. " + more);
     }
 
-    private static Duration wait(Request request) throws ConsoleException {
+    private static Duration wait(ConsoleRequest request) throws ConsoleException {
         String text = request.option(WAIT);
         return text == null ? DEFAULT_DRAIN_TIMEOUT : TimeArgument.parseDuration(text, MAX_DRAIN_TIMEOUT);
     }
@@ -221,7 +221,7 @@ public final class TurnCommands {
         return Confirmation.of("TURN server restarted");
     }
 
-    private List<ProbeReport> probe(Request request) throws ConsoleException {
+    private List<ProbeReport> probe(ConsoleRequest request) throws ConsoleException {
         ReadBarrier.await(cluster, request);
         String from = request.argumentOrNull(0);
         String to = request.argumentOrNull(1);

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
+import org.trestle.turn.credentials.TurnRestSharedSecret;
 import org.trestle.turn.policy.IpNetwork;
 
 /**
@@ -44,7 +44,7 @@ public record TurnConfig(
         Limits limits,
         Duration drain,
         List<StaticUser> users,
-        List<SharedKey> keys) {
+        List<TurnRestSharedSecret> keys) {
 
     /** The inclusive range of ports for allocations. */
     public record PortRange(int first, int last) {

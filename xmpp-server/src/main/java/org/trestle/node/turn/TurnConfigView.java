@@ -3,7 +3,7 @@ package org.trestle.node.turn;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.turn.TurnControl.RelayStatus;
+import org.trestle.node.turn.TurnAdminOperations.RelayStatus;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.StaticUser;
 
@@ -55,7 +55,7 @@ record TurnConfigView(boolean enabled, String realm, CredentialSnapshot credenti
                     "tlsName",
                     OutputSchema.TEXT,
                     turn -> turn.now().tlsName().isEmpty() ? null : turn.now().tlsName())
-            .optional("TLS advice", "tlsAdvice", OutputSchema.TEXT, turn -> TlsNameAdvice.advice(turn.now()))
+            .optional("TLS advice", "tlsAdvice", OutputSchema.TEXT, turn -> TlsHostnameAdvisor.advice(turn.now()))
             .with(
                     "TLS cert",
                     "certificate",

@@ -10,18 +10,18 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.EnableArgument;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.EnableDisableArgumentParser;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
 import org.trestle.node.console.TimeArgument;
 import org.trestle.node.console.Usage;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.turn.credentials.Revocation;
-import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
+import org.trestle.turn.credentials.TurnRestSharedSecret;
 import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.turn.relay.RelaySettings;
 import org.trestle.turn.stun.LongTermKey;
@@ -62,9 +62,9 @@ public final class TurnCredentialCommands {
             .with("Expires", "expires", OutputSchema.TEXT, here -> here.issued().expires());
 
     private final Cluster cluster;
-    private final TurnControl turn;
+    private final TurnAdminOperations turn;
 
-    public TurnCredentialCommands(Cluster cluster, TurnControl turn) {
+    public TurnCredentialCommands(Cluster cluster, TurnAdminOperations turn) {
         this.cluster = cluster;
         this.turn = turn;
     }
@@ -138,7 +138,7 @@ public final class TurnCredentialCommands {
                         (commands, request) -> commands.realm(request.argument(0))));
     }
 
-    private TurnTables shared() {
+    private ReplicatedTurnCredentialStore shared() {
         return turn.shared();
     }
 
@@ -146,13 +146,13 @@ public final class TurnCredentialCommands {
         Await.appliedEverywhere(cluster, stage);
     }
 
-    private Confirmation all(Request request) throws ConsoleException {
+    private Confirmation all(ConsoleRequest request) throws ConsoleException {
         String realm = checkedRealm(request.argument(2));
         done(shared().user(user(request.argument(0), request.argument(1))));
         return Confirmation.of("user " + request.argument(0) + " may use the relays, realm " + realm + setRealm(realm));
     }
 
-    private Confirmation add(Request request) throws ConsoleException, IOException {
+    private Confirmation add(ConsoleRequest request) throws ConsoleException, IOException {
         String password = request.secret(PASSWORD_FILE, "password", true);
         done(shared().user(user(request.argument(0), password)));
         return Confirmation.of("user " + request.argument(0) + " may use the relays");
@@ -171,28 +171,28 @@ public final class TurnCredentialCommands {
         return new StaticUser(name, password);
     }
 
-    private Confirmation del(Request request) throws ConsoleException {
+    private Confirmation del(ConsoleRequest request) throws ConsoleException {
         done(shared().removeUser(request.argument(0)));
         return Confirmation.of("user " + request.argument(0) + " is refused from the next request on");
     }
 
-    private TurnCredentialsView list(Request request) {
+    private TurnCredentialsView list(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
         return new TurnCredentialsView(
                 shared().credentials(), turn.realm(), shared().lifetime(), request.has(Usage.SHOW_SECRETS));
     }
 
-    private Confirmation rotate(Request request) throws ConsoleException, IOException {
+    private Confirmation rotate(ConsoleRequest request) throws ConsoleException, IOException {
         String secret = request.option(SECRET_FILE) == null ? null : request.secret(SECRET_FILE, "key", false);
         return Confirmation.of(rotated(secret));
     }
 
     private String rotated(@org.jspecify.annotations.Nullable String secret) throws ConsoleException {
-        if (secret != null && secret.length() < SharedKey.MIN_SECRET_LENGTH) {
-            throw new ConsoleException("the key is too short; at least " + SharedKey.MIN_SECRET_LENGTH
+        if (secret != null && secret.length() < TurnRestSharedSecret.MIN_SECRET_LENGTH) {
+            throw new ConsoleException("the key is too short; at least " + TurnRestSharedSecret.MIN_SECRET_LENGTH
                     + " characters; nothing was changed");
         }
-        SharedKey key = Await.appliedEverywhere(cluster, shared().rotate(secret, turn.now()));
+        TurnRestSharedSecret key = Await.appliedEverywhere(cluster, shared().rotate(secret, turn.now()));
         List<String> others = shared().credentials().keys().stream()
                 .filter(other -> other.valid() && other.epoch() != key.epoch())
                 .map(other -> Integer.toString(other.epoch()))
@@ -204,7 +204,7 @@ public final class TurnCredentialCommands {
         return "new credentials are issued with the key of epoch " + key.epoch() + olderKeysNote;
     }
 
-    private Confirmation retire(Request request) throws ConsoleException {
+    private Confirmation retire(ConsoleRequest request) throws ConsoleException {
         int epoch;
         try {
             epoch = Integer.parseInt(request.argument(0));
@@ -217,7 +217,7 @@ public final class TurnCredentialCommands {
                 "credentials issued with the key of epoch " + epoch + " are refused from the next request on");
     }
 
-    private Confirmation revoke(Request request) throws ConsoleException {
+    private Confirmation revoke(ConsoleRequest request) throws ConsoleException {
         String name = named(request);
         if (shared().credentials().users().containsKey(LongTermKey.opaque(name))) {
             throw new ConsoleException(name
@@ -252,7 +252,7 @@ public final class TurnCredentialCommands {
     }
 
     /** Returns the validated name for time-limited credentials. */
-    private static String named(Request request) throws ConsoleException {
+    private static String named(ConsoleRequest request) throws ConsoleException {
         String name = request.argument(0);
         if (name.isBlank()) {
             throw new ConsoleException("the name is empty; usage: turn credentials issue|revoke <name>");
@@ -263,7 +263,7 @@ public final class TurnCredentialCommands {
         return name;
     }
 
-    private IssuedWithRealm issue(Request request) throws ConsoleException {
+    private IssuedWithRealm issue(ConsoleRequest request) throws ConsoleException {
         IssuedCredentials issued = shared().credentials().issue(named(request), shared().lifetime(), turn.now());
         if (issued == null) {
             throw new ConsoleException(
@@ -275,7 +275,7 @@ public final class TurnCredentialCommands {
         return new IssuedWithRealm(issued, turn.realm());
     }
 
-    private Confirmation lifetime(Request request) throws ConsoleException {
+    private Confirmation lifetime(ConsoleRequest request) throws ConsoleException {
         Duration lifetime = TimeArgument.parseDuration(request.argument(0), MAX_LIFETIME);
         if (lifetime.compareTo(MIN_LIFETIME) < 0) {
             throw new ConsoleException(
@@ -286,9 +286,9 @@ public final class TurnCredentialCommands {
         return Confirmation.of("new credentials are valid for " + lifetime.toMinutes() + " minutes");
     }
 
-    private Confirmation shortTerm(Request request) throws ConsoleException {
+    private Confirmation shortTerm(ConsoleRequest request) throws ConsoleException {
         String realm = checkedRealm(request.argument(1));
-        SharedKey existingKey = shared().inUse(request.argument(0));
+        TurnRestSharedSecret existingKey = shared().inUse(request.argument(0));
         // Rotate the key only if the secret is new. Existing scripts run this command on each node in turn with the
         // same secret.
         String done = existingKey == null
@@ -297,8 +297,8 @@ public final class TurnCredentialCommands {
         return Confirmation.of(done + setRealm(realm));
     }
 
-    private Confirmation mode(Request request) throws ConsoleException {
-        boolean on = EnableArgument.read(request);
+    private Confirmation mode(ConsoleRequest request) throws ConsoleException {
+        boolean on = EnableDisableArgumentParser.read(request);
         done(shared().timeLimited(on));
         return Confirmation.of(
                 on

@@ -12,8 +12,8 @@ import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.Revocation;
-import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
+import org.trestle.turn.credentials.TurnRestSharedSecret;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** The output of {@code turn credentials list}. */
@@ -31,11 +31,11 @@ record TurnCredentialsView(CredentialSnapshot credentials, String realm, Duratio
             .with("name", OutputSchema.TEXT, one -> one.value().name())
             .optional("password", OutputSchema.TEXT, one -> one.secret(StaticUser::password));
 
-    private static final OutputFields<Item<SharedKey>> KEY = OutputFields.<Item<SharedKey>>of()
+    private static final OutputFields<Item<TurnRestSharedSecret>> KEY = OutputFields.<Item<TurnRestSharedSecret>>of()
             .with("epoch", OutputSchema.NUMBER, one -> one.value().epoch())
             .with("valid", OutputSchema.FLAG, one -> one.value().valid())
             .with("made", OutputSchema.TEXT, one -> one.value().created())
-            .optional("secret", OutputSchema.TEXT, one -> one.secret(SharedKey::secret));
+            .optional("secret", OutputSchema.TEXT, one -> one.secret(TurnRestSharedSecret::secret));
 
     private static final OutputFields<Map.Entry<String, Revocation>> REVOKED =
             OutputFields.<Map.Entry<String, Revocation>>of()

@@ -9,9 +9,9 @@ import org.trestle.node.config.HostName;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.EnableArgument;
-import org.trestle.node.console.Request;
-import org.trestle.node.pki.IdentityLoader;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.EnableDisableArgumentParser;
+import org.trestle.node.pki.TlsIdentityArgumentLoader;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -19,11 +19,11 @@ import org.trestle.node.shell.ConsoleException;
  * this node's relay.
  */
 public final class TurnListenerCommands {
-    private final IdentityLoader identities;
-    private final TurnControl turn;
+    private final TlsIdentityArgumentLoader identities;
+    private final TurnAdminOperations turn;
     private final TurnReconfigurer change;
 
-    public TurnListenerCommands(Cluster cluster, IdentityLoader identities, TurnControl turn) {
+    public TurnListenerCommands(Cluster cluster, TlsIdentityArgumentLoader identities, TurnAdminOperations turn) {
         this.identities = identities;
         this.turn = turn;
         this.change = new TurnReconfigurer(cluster, turn);
@@ -74,7 +74,7 @@ public final class TurnListenerCommands {
                         (commands, request) -> commands.publicAddress("")));
     }
 
-    private Confirmation listen(Request request) throws ConsoleException {
+    private Confirmation listen(ConsoleRequest request) throws ConsoleException {
         boolean none = request.isNone();
         if (request.arguments().isEmpty()) {
             throw new ConsoleException("an argument is missing; usage: turn listen <interface>…");
@@ -83,7 +83,7 @@ public final class TurnListenerCommands {
         return Confirmation.of("listening on " + String.join(" ", turn.status().listening()) + ended);
     }
 
-    private Confirmation tls(Request request) throws ConsoleException {
+    private Confirmation tls(ConsoleRequest request) throws ConsoleException {
         String word = request.argument(0);
         if (request.isNone()) {
             String ended = change.apply(change.now().withTlsPort(0));
@@ -95,7 +95,7 @@ public final class TurnListenerCommands {
         return Confirmation.of("TLS and DTLS on port " + port + ended);
     }
 
-    private Confirmation name(Request request) throws ConsoleException {
+    private Confirmation name(ConsoleRequest request) throws ConsoleException {
         String word = request.argument(0);
         if (request.isNone()) {
             change.apply(change.now().withName(""));
@@ -106,7 +106,7 @@ public final class TurnListenerCommands {
             throw new ConsoleException("\"" + word + "\" " + problem + "; nothing was changed");
         }
         change.apply(change.now().withName(word));
-        String advice = TlsNameAdvice.advice(turn.status());
+        String advice = TlsHostnameAdvisor.advice(turn.status());
         return Confirmation.of(
                 "advertising " + word + " to clients for TLS" + (advice == null ? "" : "; but " + advice));
     }
@@ -123,15 +123,15 @@ public final class TurnListenerCommands {
         throw new ConsoleException("a port is 1 to 65535, not " + word);
     }
 
-    private Confirmation capacity(Request request) throws ConsoleException {
-        if (EnableArgument.read(request)) {
+    private Confirmation capacity(ConsoleRequest request) throws ConsoleException {
+        if (EnableDisableArgumentParser.read(request)) {
             return Confirmation.of("the relay always uses every core of this host");
         }
         throw new ConsoleException("the relay always uses every core of this host and has no other mode; "
                 + "trestle.turn.quotas limits its load; nothing was changed");
     }
 
-    private Confirmation publicIp(Request request) throws ConsoleException {
+    private Confirmation publicIp(ConsoleRequest request) throws ConsoleException {
         String word = request.argument(0);
         if (request.isNone()) {
             return publicAddress("");
@@ -155,7 +155,7 @@ public final class TurnListenerCommands {
                 (address.isEmpty() ? "clients see the relay's own address" : "clients see " + address) + ended);
     }
 
-    private Confirmation certs(Request request) throws ConsoleException, IOException {
+    private Confirmation certs(ConsoleRequest request) throws ConsoleException, IOException {
         if (request.isNone()) {
             change.apply(change.now().withCertificate(null));
             return Confirmation.of("the relay uses the certificate of the node: "
@@ -166,10 +166,10 @@ public final class TurnListenerCommands {
                     "the certificate is missing; usage: turn certs <key-file> <crt-file> [<crt-bundle>], or turn certs"
                             + " none");
         }
-        IdentityLoader.LoadedIdentity found = identities.find(request, 0, null);
+        TlsIdentityArgumentLoader.LoadedIdentity found = identities.find(request, 0, null);
         String advertised = turn.status().tlsName();
         if (!advertised.isEmpty() && !found.identity().covers(advertised)) {
-            request.progress(TlsNameAdvice.uncovered(found.identity().certificateFile(), advertised));
+            request.progress(TlsHostnameAdvisor.uncovered(found.identity().certificateFile(), advertised));
         }
         change.apply(change.now().withCertificate(identities.install(request, found)));
         return Confirmation.of("Key and certificate pair match");

@@ -11,8 +11,8 @@ import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
-import org.trestle.cluster.budget.Budget;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.turn.net.NetCounters;
 import org.trestle.turn.net.NetLimits;
 import org.trestle.turn.relay.DropReason;
@@ -65,23 +65,23 @@ public final class TurnMeters implements AutoCloseable {
     private void budgets() {
         NetLimits limits = RelayHeapLimit.limits(turn.config());
         budget(
-                Resource.TURN_CONNECTIONS,
+                LimitedResource.TURN_CONNECTIONS,
                 turn::connections,
                 limits.maxConnections(),
                 NetCounters.Count.REFUSED_TOTAL,
                 NetCounters.Count.DISPLACED);
-        budget(Resource.TURN_BUFFERS, turn::bufferedBytes, limits.bufferBytes(), NetCounters.Count.SHED);
+        budget(LimitedResource.TURN_BUFFERS, turn::bufferedBytes, limits.bufferBytes(), NetCounters.Count.SHED);
         budget(
-                Resource.TURN_ALLOCATIONS,
+                LimitedResource.TURN_ALLOCATIONS,
                 () -> Arrays.stream(Transport.values())
                         .mapToLong(turn::allocations)
                         .sum(),
                 turn.config().quotas().allocations());
     }
 
-    private void budget(Resource resource, LongSupplier used, long limit, NetCounters.Count... refusals) {
+    private void budget(LimitedResource resource, LongSupplier used, long limit, NetCounters.Count... refusals) {
         AtomicLong copied = new AtomicLong();
-        Budget.observe(
+        ResourceBudget.observe(
                 resource,
                 () -> {
                     long total = turn.netCounters().stream()
@@ -90,7 +90,7 @@ public final class TurnMeters implements AutoCloseable {
                     // The difference is negative after a relay restart, which resets the relay's counters. Count that
                     // as zero.
                     long added = Math.max(0, total - copied.getAndSet(total));
-                    registry.counter(Budget.REFUSED_METER, Budget.TAG, resource.id())
+                    registry.counter(ResourceBudget.REFUSED_METER, ResourceBudget.TAG, resource.id())
                             .increment((double) added);
                     return used.getAsLong();
                 },

@@ -13,8 +13,8 @@ import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.HostName;
 import org.trestle.node.config.Options;
 import org.trestle.turn.credentials.CredentialSnapshot;
-import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
+import org.trestle.turn.credentials.TurnRestSharedSecret;
 import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.turn.policy.IpNetwork;
 import org.trestle.turn.relay.RelaySettings;
@@ -31,7 +31,7 @@ public final class TurnOptions {
             "a list of users, such as [\"name:password\"], each once, with names of at most "
                     + StaticUser.MAX_NAME_BYTES + " octets";
     private static final String KEYS = "a list of at most " + CredentialSnapshot.MAX_KEYS + " keys of "
-            + SharedKey.MIN_SECRET_LENGTH + " characters or more, each once";
+            + TurnRestSharedSecret.MIN_SECRET_LENGTH + " characters or more, each once";
     private static final String REALM = "1 to " + RelaySettings.MAX_REALM_BYTES
             + " printable octets, such as \"turn\", or null for \"trestle\": it need not be a "
             + "domain, and it must be short because it is part of the response to small " + "unauthenticated packets";
@@ -154,9 +154,9 @@ public final class TurnOptions {
         return users;
     }
 
-    private static List<SharedKey> keys(Options options) throws ConfigurationException {
+    private static List<TurnRestSharedSecret> keys(Options options) throws ConfigurationException {
         List<String> texts = options.list(TURN + "keys", KEYS, text -> {
-            if (text.length() < SharedKey.MIN_SECRET_LENGTH) {
+            if (text.length() < TurnRestSharedSecret.MIN_SECRET_LENGTH) {
                 throw new IllegalArgumentException("too short");
             }
             return text;
@@ -164,9 +164,9 @@ public final class TurnOptions {
         if (texts.size() > CredentialSnapshot.MAX_KEYS || Set.copyOf(texts).size() < texts.size()) {
             throw options.invalid(TURN + "keys", KEYS);
         }
-        List<SharedKey> keys = new ArrayList<>();
+        List<TurnRestSharedSecret> keys = new ArrayList<>();
         for (String text : texts) {
-            keys.add(new SharedKey(keys.size() + 1, text, Instant.EPOCH, null));
+            keys.add(new TurnRestSharedSecret(keys.size() + 1, text, Instant.EPOCH, null));
         }
         return keys;
     }

@@ -8,9 +8,9 @@ import org.trestle.node.shell.ConsoleException;
 /** Applies changes to the settings of this node's relay. */
 final class TurnReconfigurer {
     private final Cluster cluster;
-    private final TurnControl turn;
+    private final TurnAdminOperations turn;
 
-    TurnReconfigurer(Cluster cluster, TurnControl turn) {
+    TurnReconfigurer(Cluster cluster, TurnAdminOperations turn) {
         this.cluster = cluster;
         this.turn = turn;
     }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.time.Timers;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.config.NodeConfig;
@@ -36,7 +36,7 @@ import org.trestle.turn.relay.Transport;
  * The facade through which the rest of the node uses its TURN relay. It delegates starting, stopping and reconfiguring
  * to {@link RelayLifecycle}.
  */
-public final class TurnService implements TurnControl {
+public final class TurnService implements TurnAdminOperations {
     private static final Logger log = LoggerFactory.getLogger(TurnService.class);
 
     /** The default realm, used until the cluster has one. */
@@ -45,11 +45,11 @@ public final class TurnService implements TurnControl {
     private final Dependencies dependencies;
     private final TurnConfig config;
     private final RelayEventLogger journal = new RelayEventLogger(System::currentTimeMillis);
-    private final TurnIdentity identity;
+    private final TurnTlsIdentityProvider identity;
     private final RelayLauncher launcher;
     private final RelayLifecycle relay;
-    private final RelayNameFinder nameFinder;
-    private final Subscription realms;
+    private final RelayTlsHostnameFinder nameFinder;
+    private final ListenerRegistration realms;
 
     /**
      * The dependencies of the service.
@@ -63,23 +63,23 @@ public final class TurnService implements TurnControl {
             TurnConfig config,
             int sshPort,
             Cluster cluster,
-            TurnTables tables,
-            ClusterRelays relays,
+            ReplicatedTurnCredentialStore tables,
+            ClusterRelayRegistry relays,
             PkiDirectory files,
             Supplier<ServerIdentity> fallback,
             LocalNodeSettingsManager changes,
-            RelayNameFinder.Resolver names,
+            RelayTlsHostnameFinder.Resolver names,
             Timers timers) {}
 
     public TurnService(Dependencies dependencies) throws PkiException {
         this.dependencies = dependencies;
         this.config = dependencies.config();
         LocalTurnSettings state = dependencies.changes().current().turn();
-        this.identity = new TurnIdentity(dependencies, state);
+        this.identity = new TurnTlsIdentityProvider(dependencies, state);
         this.launcher = new RelayLauncher(dependencies, identity, journal);
         this.relay = new RelayLifecycle(dependencies, launcher, identity, this::realm, state);
         this.nameFinder =
-                new RelayNameFinder(identity::names, this::planNow, dependencies.names(), dependencies.timers());
+                new RelayTlsHostnameFinder(identity::names, this::planNow, dependencies.names(), dependencies.timers());
         this.realms = dependencies.tables().watchRealm(() -> relay.later(relay::refresh));
     }
 
@@ -97,9 +97,9 @@ public final class TurnService implements TurnControl {
         nameFinder.begin();
     }
 
-    private ClusterRelays.Names names() {
+    private ClusterRelayRegistry.Names names() {
         String advertised = tlsName();
-        return new ClusterRelays.Names(advertised.isEmpty() ? identity.name() : advertised, advertised);
+        return new ClusterRelayRegistry.Names(advertised.isEmpty() ? identity.name() : advertised, advertised);
     }
 
     /**
@@ -112,8 +112,8 @@ public final class TurnService implements TurnControl {
         return set == null || set.isEmpty() ? nameFinder.found() : set;
     }
 
-    private @Nullable RelayPlan planNow() {
-        NodeRelay running = relay.relay();
+    private @Nullable RelayAddressPlan planNow() {
+        EmbeddedTurnRelay running = relay.relay();
         return running == null ? null : running.plan();
     }
 
@@ -201,7 +201,7 @@ public final class TurnService implements TurnControl {
 
     @Override
     public List<Instant> allocationStartTimes() throws ConsoleException {
-        NodeRelay running = relay.relay();
+        EmbeddedTurnRelay running = relay.relay();
         return running == null
                 ? List.of()
                 : RelayLauncher.await(running.allocations()).stream()
@@ -223,7 +223,7 @@ public final class TurnService implements TurnControl {
     }
 
     @Override
-    public TurnTables shared() {
+    public ReplicatedTurnCredentialStore shared() {
         return dependencies.tables();
     }
 
@@ -248,12 +248,12 @@ public final class TurnService implements TurnControl {
 
     @Override
     public RelayUsage usage() throws ConsoleException {
-        NodeRelay running = relay.relay();
+        EmbeddedTurnRelay running = relay.relay();
         return running == null ? RelayUsage.NONE : RelayLauncher.await(running.usage());
     }
 
     @Override
-    public List<ClusterRelays.KnownRelay> relays() {
+    public List<ClusterRelayRegistry.KnownRelay> relays() {
         return dependencies.relays().all();
     }
 
@@ -272,8 +272,8 @@ public final class TurnService implements TurnControl {
 
     @Override
     public RelayStatus status() {
-        NodeRelay running = relay.relay();
-        RelayPlan plan = running == null ? planOrNull() : running.plan();
+        EmbeddedTurnRelay running = relay.relay();
+        RelayAddressPlan plan = running == null ? planOrNull() : running.plan();
         InetAddress relayed = plan == null ? null : plan.relayIpv4() == null ? plan.relayIpv6() : plan.relayIpv4();
         InetAddress outer = plan == null ? null : plan.publicAddress();
         ServerIdentity shown = identity.now();
@@ -301,7 +301,7 @@ public final class TurnService implements TurnControl {
         return relay.enabled() && relay.relay() == null ? statusMessage(null) : null;
     }
 
-    private @Nullable RelayPlan planOrNull() {
+    private @Nullable RelayAddressPlan planOrNull() {
         try {
             return launcher.plan(relay.state());
         } catch (ConsoleException unusable) {
@@ -309,7 +309,7 @@ public final class TurnService implements TurnControl {
         }
     }
 
-    private String statusMessage(@Nullable NodeRelay running) {
+    private String statusMessage(@Nullable EmbeddedTurnRelay running) {
         if (running != null) {
             return relay.draining().isDraining()
                     ? "TURN server running, but it takes no new allocations: "
@@ -325,7 +325,7 @@ public final class TurnService implements TurnControl {
 
     /** Takes over a connection that a shared port has accepted. Returns null if the relay is not running. */
     public @Nullable CompletionStage<Void> adopt(Channel channel, RelayServer.AdoptedConnection info) {
-        NodeRelay running = relay.relay();
+        EmbeddedTurnRelay running = relay.relay();
         return running == null ? null : running.adopt(channel, info);
     }
 
@@ -337,32 +337,32 @@ public final class TurnService implements TurnControl {
             nameFinder.add(new CertificateProblem(
                     CertificateProblem.Kind.NAME_MISSING,
                     advertised,
-                    TlsNameAdvice.uncovered(identity.now().certificateFile(), advertised),
+                    TlsHostnameAdvisor.uncovered(identity.now().certificateFile(), advertised),
                     "\"turn certs <key> <crt>\" installs another one"));
         }
         return nameFinder;
     }
 
     /** Returns the identity that the relay presents to TLS clients. */
-    public TurnIdentity identity() {
+    public TurnTlsIdentityProvider identity() {
         return identity;
     }
 
     /** Returns the address advertised to the relay's clients, or null if the relay is not running. */
     public @Nullable InetAddress advertisedAddress() {
-        NodeRelay running = relay.relay();
+        EmbeddedTurnRelay running = relay.relay();
         return running == null ? null : running.plan().advertisedAddress();
     }
 
     /** Returns the relay counters for metrics, or an empty list if the relay is not running. */
     List<RelayCounters> counters() {
-        NodeRelay running = relay.relay();
+        EmbeddedTurnRelay running = relay.relay();
         return running == null ? List.of() : running.counters();
     }
 
     /** Returns the socket counters for metrics, or an empty list if the relay is not running. */
     List<NetCounters> netCounters() {
-        NodeRelay running = relay.relay();
+        EmbeddedTurnRelay running = relay.relay();
         return running == null ? List.of() : running.netCounters();
     }
 
@@ -373,12 +373,12 @@ public final class TurnService implements TurnControl {
 
     /** Returns the number of client connections over TCP, TLS and DTLS, for metrics. */
     int connections() {
-        NodeRelay running = relay.relay();
+        EmbeddedTurnRelay running = relay.relay();
         return running == null ? 0 : running.connections();
     }
 
     long bufferedBytes() {
-        NodeRelay running = relay.relay();
+        EmbeddedTurnRelay running = relay.relay();
         return running == null ? 0 : running.bufferedBytes();
     }
 

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.turn.TurnControl.RelayStatus;
+import org.trestle.node.turn.TurnAdminOperations.RelayStatus;
 import org.trestle.turn.journal.RelayEventLogger.KeyUse;
 import org.trestle.turn.journal.RelayUsage;
 import org.trestle.turn.journal.TerminalEscaper;
@@ -13,7 +13,8 @@ import org.trestle.turn.relay.RelayCounters.Count;
 import org.trestle.turn.relay.Transport;
 
 /** The output of {@code turn status}. */
-record TurnStatus(RelayStatus relaying, RelayUsage usage, List<RefusalCount> refusals, Map<String, KeyUse> keys) {
+record TurnStatus(
+        RelayStatus relaying, RelayUsage usage, List<RelayRejectionCount> refusals, Map<String, KeyUse> keys) {
     /** The maximum number of users in the text output. The JSON output contains all users. */
     private static final int MAX_USERS_SHOWN = 20;
 

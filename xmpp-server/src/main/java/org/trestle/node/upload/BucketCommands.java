@@ -11,7 +11,7 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CaBundle;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
@@ -55,7 +55,7 @@ final class BucketCommands {
         return uploads.store.all().filter(upload -> upload.state() instanceof UploadRecord.Stored file && file.inS3());
     }
 
-    private Confirmation enable(Request request) throws ConsoleException, IOException {
+    private Confirmation enable(ConsoleRequest request) throws ConsoleException, IOException {
         if (uploads.cluster.level() < Cluster.RESOURCE_LIMITS) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT, "a node still runs an older release; upgrade all nodes first");

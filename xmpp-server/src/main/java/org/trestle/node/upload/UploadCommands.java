@@ -18,16 +18,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.PageOptions;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.store.ByteSizeFormat;
 import org.trestle.node.upload.catalog.UploadNameSanitizer;
@@ -39,7 +39,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 
 /** The {@code xmpp upload} commands. This class also starts and stops the upload service with the node. */
-public final class UploadCommands implements Capability {
+public final class UploadCommands implements Subsystem {
     /**
      * The highest file size limit that an operator can set. A file is stored in S3 with a single request, which S3
      * limits to 5 GB.
@@ -225,7 +225,7 @@ public final class UploadCommands implements Capability {
         return Confirmation.of("uploads are " + Objects.requireNonNullElse(uploads.whyNotOffered(), "enabled"));
     }
 
-    private Confirmation url(Request request) throws ConsoleException {
+    private Confirmation url(ConsoleRequest request) throws ConsoleException {
         String url = request.isNone()
                 ? ""
                 : request.argument(0).strip().toLowerCase(Locale.ROOT).replaceFirst("(/upload)?/*$", "");
@@ -244,7 +244,7 @@ public final class UploadCommands implements Capability {
                         : "the links to new files begin with " + origin + UploadNameSanitizer.PATH_PREFIX);
     }
 
-    private Confirmation limits(Request request) throws ConsoleException {
+    private Confirmation limits(ConsoleRequest request) throws ConsoleException {
         UploadPolicy old = uploads.settings.policy();
         String days = request.option("--days");
         UploadPolicy policy = new UploadPolicy(
@@ -262,7 +262,7 @@ public final class UploadCommands implements Capability {
         return Confirmation.of("uploads are limited to " + describe(policy));
     }
 
-    private static long size(Request request, String option, long fallback, long max) throws ConsoleException {
+    private static long size(ConsoleRequest request, String option, long fallback, long max) throws ConsoleException {
         String text = request.option(option);
         long bytes = text == null ? fallback : ByteSizeFormat.parse(option, text);
         if (bytes > max) {
@@ -278,7 +278,7 @@ public final class UploadCommands implements Capability {
         throw new ConsoleException("\"" + text + "\" is not the JID of an account, such as alice@example.com");
     }
 
-    private List<Listed> list(Request request) throws ConsoleException {
+    private List<Listed> list(ConsoleRequest request) throws ConsoleException {
         String account = request.argumentOrNull(0);
         UploadPolicy policy = uploads.settings.policy();
         String origin = Objects.requireNonNullElse(uploads.origin(), "");
@@ -292,7 +292,7 @@ public final class UploadCommands implements Capability {
                 .toList();
     }
 
-    private Confirmation delete(Request request) throws ConsoleException {
+    private Confirmation delete(ConsoleRequest request) throws ConsoleException {
         String target = request.argument(0).strip();
         Matcher link = Pattern.compile("(?:.*" + UploadNameSanitizer.PATH_PREFIX + ")?([0-9a-f]{32})(/.*)?")
                 .matcher(target);
@@ -310,12 +310,12 @@ public final class UploadCommands implements Capability {
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<DiagnosticFinding> findings() {
         return diagnostics.findings();
     }
 
     @Override
-    public Set<DiagnosedFunction> diagnosedFunctions() {
+    public Set<HealthCheckCategory> diagnosedFunctions() {
         return Set.of();
     }
 

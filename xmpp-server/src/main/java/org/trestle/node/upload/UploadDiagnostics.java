@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmTracker;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
@@ -57,19 +57,19 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
     }
 
     /** Returns the findings for {@code trestle doctor}. Blocks while it checks the S3 bucket. */
-    List<Finding> findings() {
+    List<DiagnosticFinding> findings() {
         uploads.bucket.check();
-        List<Finding> findings = new ArrayList<>();
-        now().forEach(alarm ->
-                findings.add(new Finding(Finding.Layer.SERVICE, Set.of(), alarm.description(), alarm.remedy())));
+        List<DiagnosticFinding> findings = new ArrayList<>();
+        now().forEach(alarm -> findings.add(
+                new DiagnosticFinding(DiagnosticFinding.Layer.SERVICE, Set.of(), alarm.description(), alarm.remedy())));
         UploadSettingsStore.Bucket bucket = uploads.settings.bucket();
         if (bucket != null && uploads.bucket.failure() == null) {
-            findings.add(Finding.verified(
-                    Finding.Layer.SERVICE, Set.of(), node + " can list the bucket " + bucket.location()));
+            findings.add(DiagnosticFinding.verified(
+                    DiagnosticFinding.Layer.SERVICE, Set.of(), node + " can list the bucket " + bucket.location()));
         }
         if (bucket != null && bucket.enabled() && !uploads.contents.ownsBucket()) {
-            findings.add(new Finding(
-                    Finding.Layer.SERVICE,
+            findings.add(new DiagnosticFinding(
+                    DiagnosticFinding.Layer.SERVICE,
                     Set.of(),
                     "expired and deleted files stay in the bucket, because this cluster was restored or has split from the one that enabled it",
                     "if that cluster is gone, repeat \"xmpp upload s3 enable\" here"));
@@ -82,16 +82,16 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
         if (namesThisNode
                 && uploads.cluster.status().voters() > 1
                 && uploads.store.totals().files() > 0) {
-            findings.add(new Finding(
-                    Finding.Layer.NAMES,
+            findings.add(new DiagnosticFinding(
+                    DiagnosticFinding.Layer.NAMES,
                     Set.of(),
                     "the links to uploaded files name a single node (" + uploads.origin()
                             + "), so they fail while that node is down",
                     "set a name that leads to all nodes with \"xmpp upload url https://<name>:<port>\""));
         }
         if (isAddressRefused()) {
-            findings.add(new Finding(
-                    Finding.Layer.NAMES,
+            findings.add(new DiagnosticFinding(
+                    DiagnosticFinding.Layer.NAMES,
                     Set.of(),
                     "clients have asked to upload files, but none has arrived; the upload links contain an IP address ("
                             + uploads.origin() + "), which clients refuse unless the certificate names it",

@@ -19,23 +19,23 @@ import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.node.upload.catalog.UploadStore;
 import org.trestle.node.upload.http.UploadRoute;
-import org.trestle.node.upload.storage.BucketAccess;
 import org.trestle.node.upload.storage.NodeBlobCopier;
+import org.trestle.node.upload.storage.S3BucketProvider;
 import org.trestle.node.upload.storage.UploadContentStore;
 import org.trestle.node.upload.storage.UploadMaintenance;
 import org.trestle.store.blob.DiskBlobStore;
-import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
 import org.trestle.xmpp.jid.BareJid;
 
 /** The upload service of one node. Thread-safe. */
-public final class UploadService implements FileServices.Uploads, AutoCloseable {
+public final class UploadService implements FileTransferEndpoints.Uploads, AutoCloseable {
     /** The subdirectory of the data directory that holds this node's copies. */
     public static final String DIRECTORY = "uploads";
 
     final Cluster cluster;
     final UploadStore store;
     final UploadSettingsStore settings;
-    final BucketAccess bucket;
+    final S3BucketProvider bucket;
     final UploadContentStore contents;
     final UploadMaintenance maintenance;
     final Supplier<Instant> clock;
@@ -52,7 +52,7 @@ public final class UploadService implements FileServices.Uploads, AutoCloseable 
     public UploadService(
             Cluster cluster,
             DiskBlobStore disk,
-            BucketAccess.Connector buckets,
+            S3BucketProvider.Connector buckets,
             Supplier<@Nullable String> defaultOrigin,
             Timers timers,
             MeterRegistry registry) {
@@ -61,7 +61,7 @@ public final class UploadService implements FileServices.Uploads, AutoCloseable 
         this.clock = timers::now;
         store = new UploadStore(cluster.tables());
         settings = new UploadSettingsStore(cluster.tables());
-        bucket = new BucketAccess(settings, cluster::self, buckets);
+        bucket = new S3BucketProvider(settings, cluster::self, buckets);
         peers = new NodeBlobCopier(cluster.rpc(), disk, timers::nanos);
         contents = new UploadContentStore(cluster, store, disk, peers, bucket);
         maintenance = new UploadMaintenance(contents, settings, timers, registry);
@@ -130,11 +130,11 @@ public final class UploadService implements FileServices.Uploads, AutoCloseable 
     }
 
     @Override
-    public CompletionStage<FileServices.Slot> reserve(
+    public CompletionStage<FileTransferEndpoints.Slot> reserve(
             BareJid account, String filename, long size, @Nullable String contentType) {
         String origin = origin();
         return slots.issue(account, filename, size, contentType)
-                .thenApply(slot -> new FileServices.Slot(
+                .thenApply(slot -> new FileTransferEndpoints.Slot(
                         origin + slot.path(), UploadRoute.authorization((UploadRecord.Reserved) slot.state())));
     }
 

@@ -11,7 +11,7 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
@@ -47,7 +47,7 @@ public final class UserAccessCommands {
                         UserAccessCommands::disconnect));
     }
 
-    private Confirmation disable(Request request) throws ConsoleException {
+    private Confirmation disable(ConsoleRequest request) throws ConsoleException {
         Await.appliedEverywhere(cluster, accounts.enable(request.argument(0), false));
         String jid = CredentialNormalizer.bareJid(request.argument(0));
         List<Binding> sessions = cluster.directory().bindings(jid);
@@ -55,7 +55,7 @@ public final class UserAccessCommands {
         return Confirmation.of("user " + jid + " disabled; " + count(sessions) + " ended");
     }
 
-    private Confirmation enable(Request request) throws ConsoleException {
+    private Confirmation enable(ConsoleRequest request) throws ConsoleException {
         Await.appliedEverywhere(cluster, accounts.enable(request.argument(0), true));
         String jid = CredentialNormalizer.bareJid(request.argument(0));
         return Confirmation.of("user " + jid + " enabled"
@@ -65,7 +65,7 @@ public final class UserAccessCommands {
                         : ""));
     }
 
-    private Confirmation disconnect(Request request) throws ConsoleException {
+    private Confirmation disconnect(ConsoleRequest request) throws ConsoleException {
         Jid jid = Jid.parse(request.argument(0));
         if (!(jid instanceof BareJid || jid instanceof FullJid)) {
             throw new ConsoleException("\"" + request.argument(0)

@@ -8,11 +8,11 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.PageOptions;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
 import org.trestle.node.shell.ConsoleException;
 
 /** The command {@code xmpp user list}, which lists all users, or one page of those that match a filter. */
@@ -61,7 +61,7 @@ public final class UserSearchCommands {
                 UserSearchCommands::list));
     }
 
-    private Listing list(Request request) throws ConsoleException {
+    private Listing list(ConsoleRequest request) throws ConsoleException {
         AccountQuery query = new AccountQuery(
                 PageOptions.search(request),
                 PageOptions.choice(request, "--only", AccountQuery.Kind.ALL),

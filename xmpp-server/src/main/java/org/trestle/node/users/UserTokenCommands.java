@@ -3,8 +3,8 @@ package org.trestle.node.users;
 import java.util.List;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.auth.fast.ClientTokens;
 import org.trestle.auth.fast.FastToken;
+import org.trestle.auth.fast.FastTokenSlots;
 import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
@@ -12,16 +12,16 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
 import org.trestle.node.shell.ConsoleException;
 
 /** The commands that list and revoke the FAST tokens (XEP-0484) with which a user's clients log in without the password. */
 public final class UserTokenCommands {
-    private static final OutputFields<ClientTokens> CLIENT = OutputFields.<ClientTokens>of()
-            .with("Client", "client", OutputSchema.TEXT, ClientTokens::client)
+    private static final OutputFields<FastTokenSlots> CLIENT = OutputFields.<FastTokenSlots>of()
+            .with("Client", "client", OutputSchema.TEXT, FastTokenSlots::client)
             .with(
                     "Software",
                     "software",
@@ -70,17 +70,17 @@ public final class UserTokenCommands {
                         UserTokenCommands::revoke));
     }
 
-    private List<ClientTokens> list(Request request) throws ConsoleException {
+    private List<FastTokenSlots> list(ConsoleRequest request) throws ConsoleException {
         ReadBarrier.await(cluster, request);
         return accounts.tokens().list(account(request));
     }
 
-    private Confirmation revoke(Request request) throws ConsoleException {
+    private Confirmation revoke(ConsoleRequest request) throws ConsoleException {
         Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
         String jid = account(request);
         String client = request.argumentOrNull(1);
         List<String> clients = accounts.tokens().list(jid).stream()
-                .map(ClientTokens::client)
+                .map(FastTokenSlots::client)
                 .filter(name -> client == null || client.equals(name))
                 .toList();
         if (client != null && clients.isEmpty()) {
@@ -102,7 +102,7 @@ public final class UserTokenCommands {
                 + " revoked; a client that has stored the password can still log in with it");
     }
 
-    private String account(Request request) throws ConsoleException {
+    private String account(ConsoleRequest request) throws ConsoleException {
         String jid;
         try {
             jid = CredentialNormalizer.bareJid(request.argument(0));
@@ -116,7 +116,7 @@ public final class UserTokenCommands {
         return jid;
     }
 
-    private static FastToken newest(ClientTokens client) {
+    private static FastToken newest(FastTokenSlots client) {
         return client.tokens().get(0);
     }
 }

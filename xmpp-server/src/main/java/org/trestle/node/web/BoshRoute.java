@@ -4,9 +4,9 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
 
 /**
@@ -41,22 +41,22 @@ public record BoshRoute(Supplier<@Nullable WebSocketBoshAcceptor> streams, int u
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         if (!request.method().equals("POST")) {
-            return HttpRoute.now(HttpAnswer.of(
+            return HttpRoute.now(HttpRouteResponse.of(
                     HttpResponseStatus.OK,
                     "text/plain; charset=utf-8",
                     "This is the BOSH endpoint for XMPP clients (XEP-0124). Use POST.\n"));
         }
         WebSocketBoshAcceptor now = streams.get();
         return now == null || now.refuses(request.content())
-                ? HttpRoute.now(HttpAnswer.refusal(
+                ? HttpRoute.now(HttpRouteResponse.refusal(
                         HttpResponseStatus.SERVICE_UNAVAILABLE,
                         "this node is not accepting connections; try another node"))
                 : now.bosh(request.content(), XmppWebSocketRoute.client(request), request.disconnected())
                         .handle((body, overloaded) -> overloaded == null
-                                ? HttpAnswer.of(status(request, body), "text/xml; charset=utf-8", body)
-                                : HttpAnswer.refusal(
+                                ? HttpRouteResponse.of(status(request, body), "text/xml; charset=utf-8", body)
+                                : HttpRouteResponse.refusal(
                                         HttpResponseStatus.SERVICE_UNAVAILABLE,
                                         "this node is overloaded; retry later or use another node"));
     }

@@ -5,9 +5,9 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 
 /**
  * Serves the unauthenticated health checks {@code /health/live}, {@code /health/ready} and {@code /health/member} for
@@ -41,13 +41,13 @@ final class HealthRoute implements HttpRoute {
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         String reason = request.path().equals(LIVE)
                 ? null
                 : failureReason(request.path().equals(MEMBER));
-        HttpAnswer answer = reason == null
-                ? HttpAnswer.of(HttpResponseStatus.OK, "text/plain; charset=utf-8", "ok\n")
-                : HttpAnswer.refusal(HttpResponseStatus.SERVICE_UNAVAILABLE, reason);
+        HttpRouteResponse answer = reason == null
+                ? HttpRouteResponse.of(HttpResponseStatus.OK, "text/plain; charset=utf-8", "ok\n")
+                : HttpRouteResponse.refusal(HttpResponseStatus.SERVICE_UNAVAILABLE, reason);
         return HttpRoute.now(answer.with(HttpHeaderNames.CACHE_CONTROL, "no-store"));
     }
 

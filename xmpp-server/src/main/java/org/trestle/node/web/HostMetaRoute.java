@@ -4,9 +4,9 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.net.URI;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.xmpp.feature.hostmeta.HostMeta;
 import org.trestle.xmpp.feature.hostmeta.HostMeta.Link;
 import org.trestle.xmpp.feature.hostmeta.HostMeta.Relation;
@@ -24,10 +24,10 @@ final class HostMetaRoute implements HttpRoute {
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         if (!request.hasUsableHost()) {
             return HttpRoute.now(
-                    HttpAnswer.refusal(
+                    HttpRouteResponse.refusal(
                             HttpResponseStatus.NOT_FOUND,
                             "the public address of this server is unknown, because the proxy does not forward the Host header"));
         }
@@ -36,7 +36,7 @@ final class HostMetaRoute implements HttpRoute {
                 new Link(Relation.BOSH, URI.create("https://" + request.host() + WebSocketBoshAcceptor.BOSH))));
         return HttpRoute.now(
                 request.path().equals(HostMeta.JRD_PATH)
-                        ? HttpAnswer.of(HttpResponseStatus.OK, HostMeta.JRD_TYPE, document.jrd())
-                        : HttpAnswer.of(HttpResponseStatus.OK, HostMeta.XRD_TYPE, document.xrd()));
+                        ? HttpRouteResponse.of(HttpResponseStatus.OK, HostMeta.JRD_TYPE, document.jrd())
+                        : HttpRouteResponse.of(HttpResponseStatus.OK, HostMeta.XRD_TYPE, document.xrd()));
     }
 }

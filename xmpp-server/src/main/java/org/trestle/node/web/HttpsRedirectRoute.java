@@ -1,9 +1,9 @@
 package org.trestle.node.web;
 
 import java.util.concurrent.CompletionStage;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 
 /**
  * Redirects plain HTTP requests to HTTPS.
@@ -24,7 +24,7 @@ record HttpsRedirectRoute(int port) implements HttpRoute {
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         String host = request.host().replaceFirst(":\\d+$", "");
         return HttpRoute.now(request.redirectToHttps(port == DEFAULT_HTTPS_PORT ? host : host + ":" + port));
     }

@@ -5,9 +5,9 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.net.InetAddress;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.diagnostics.metrics.MetricsScraper;
 import org.trestle.node.web.login.AdminAuthenticator;
@@ -35,7 +35,7 @@ final class MetricsRoute implements HttpRoute {
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         InetAddress client = request.client().getAddress();
         return request.peer().isLocal() || request.peer().isIn(monitors)
                 ? scrape()
@@ -47,9 +47,9 @@ final class MetricsRoute implements HttpRoute {
                         caller -> scrape());
     }
 
-    private CompletionStage<HttpAnswer> scrape() {
+    private CompletionStage<HttpRouteResponse> scrape() {
         return scraper.scrape()
-                .thenApply(text -> HttpAnswer.of(HttpResponseStatus.OK, CONTENT_TYPE, text)
+                .thenApply(text -> HttpRouteResponse.of(HttpResponseStatus.OK, CONTENT_TYPE, text)
                         .with(HttpHeaderNames.CACHE_CONTROL, "no-store"));
     }
 }

@@ -9,10 +9,10 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.SniKeyManager;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.net.http.HttpServer;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.web.pages.PageRoute;
@@ -67,7 +67,7 @@ public final class PublicHttpServers {
         }
 
         @Override
-        public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
             return pages.answer(request);
         }
     }
@@ -85,7 +85,7 @@ public final class PublicHttpServers {
         }
 
         @Override
-        public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
             return new HttpsRedirectRoute(httpsPort.applyAsInt(request.peer().edge())).answer(request);
         }
     }

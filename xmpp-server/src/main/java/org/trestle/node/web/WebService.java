@@ -19,27 +19,27 @@ import org.slf4j.LoggerFactory;
 import org.trestle.net.PortTlsContextSupplier;
 import org.trestle.net.ServerTls;
 import org.trestle.net.SniKeyManager;
-import org.trestle.net.admission.HandshakeGate;
-import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.net.admission.ConcurrentHandshakeLimiter;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.http.CorsRoute;
-import org.trestle.net.http.HttpEvent;
 import org.trestle.net.http.HttpLimits;
+import org.trestle.net.http.HttpMetricEvent;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpServer;
-import org.trestle.net.port.DetectionLimits;
-import org.trestle.net.port.PortService;
+import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
+import org.trestle.net.port.SharedPortProtocol;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.diagnostics.metrics.MetricsScraper;
 import org.trestle.node.diagnostics.reachability.ProbeReportRoute;
 import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.turn.ClusterRelays;
+import org.trestle.node.turn.ClusterRelayRegistry;
 import org.trestle.node.web.api.CommandRoute;
 import org.trestle.node.web.api.OpenApiRoute;
 import org.trestle.node.web.api.WebCommandExecutor;
-import org.trestle.node.web.join.FailoverHosts;
+import org.trestle.node.web.join.BrowserFailoverHosts;
 import org.trestle.node.web.join.JoinRoute;
 import org.trestle.node.web.login.AdminAuthenticator;
 import org.trestle.node.web.login.LoginRoute;
@@ -58,12 +58,12 @@ public final class WebService {
     private final NodeConfig config;
     private final WebConfig web;
     private final EventLoopGroup loops;
-    private final BufferBudgets buffers;
+    private final ConnectionResourceBudgets buffers;
     private final WebCommandExecutor commandExecutor;
-    private final HandshakeGate gate;
+    private final ConcurrentHandshakeLimiter gate;
     private final HttpServer server;
     private final HttpServer plain;
-    private final PortService socks;
+    private final SharedPortProtocol socks;
     private final List<SharedPort> ports = new ArrayList<>();
 
     /**
@@ -84,7 +84,7 @@ public final class WebService {
             NodeConfig config,
             WebConfig web,
             EventLoopGroup loops,
-            BufferBudgets buffers,
+            ConnectionResourceBudgets buffers,
             SniKeyManager keys,
             MeterRegistry metrics,
             MetricsScraper scraper,
@@ -96,15 +96,15 @@ public final class WebService {
             AdminAuthenticator administrators,
             List<ConsoleCommand<?>> commands,
             ApiV1Route.Parts apiV1,
-            ClusterRelays relays,
+            ClusterRelayRegistry relays,
             ProbeReportRoute evidence,
             JoinRoute join,
-            FailoverHosts others,
+            BrowserFailoverHosts others,
             HttpRoute challenges,
             HttpRoute uploads,
-            PortService socks,
+            SharedPortProtocol socks,
             PageFiles pages,
-            HandshakeGate gate) {}
+            ConcurrentHandshakeLimiter gate) {}
 
     public WebService(Dependencies dependencies) throws ConsoleException {
         this.config = dependencies.config();
@@ -189,7 +189,7 @@ public final class WebService {
         Gauge.builder("web.contents", server, HttpServer::contents)
                 .baseUnit("bytes")
                 .register(registry);
-        for (HttpEvent event : HttpEvent.values()) {
+        for (HttpMetricEvent event : HttpMetricEvent.values()) {
             FunctionCounter.builder(
                             "web.events", server, from -> from.counters().total(event))
                     .tag("event", event.name().toLowerCase(Locale.ROOT).replace('_', '-'))
@@ -208,7 +208,8 @@ public final class WebService {
         open(List.of(plain), config.listen().http(), "HTTP", "trestle.listen.http");
     }
 
-    private void open(List<PortService> served, int port, String protocol, String option) throws ConsoleException {
+    private void open(List<SharedPortProtocol> served, int port, String protocol, String option)
+            throws ConsoleException {
         if (port == 0) {
             return;
         }
@@ -216,7 +217,7 @@ public final class WebService {
                 served,
                 option,
                 web.balancers().rules(List.of(), web.proxies()),
-                DetectionLimits.DEFAULT.withGate(gate),
+                ProtocolDetectionLimits.DEFAULT.withGate(gate),
                 buffers);
         for (InetAddress address :
                 ListenAddresses.of(List.of(config.listen().address())).addresses()) {

@@ -5,12 +5,12 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.xmpp.stream.ConferenceUrlParameters;
 import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
-import org.trestle.xmpp.stream.transport.WebClient;
+import org.trestle.xmpp.stream.transport.HttpTransportSecurity;
 
 /** Serves XMPP over WebSocket at {@code /xmpp-websocket} (RFC 7395). */
 public final class XmppWebSocketRoute implements HttpRoute {
@@ -38,8 +38,8 @@ public final class XmppWebSocketRoute implements HttpRoute {
         });
     }
 
-    static WebClient client(HttpRequest request) {
-        return new WebClient(
+    static HttpTransportSecurity client(HttpRequest request) {
+        return new HttpTransportSecurity(
                 request.peer(),
                 request.secure(),
                 request.host(),
@@ -59,8 +59,8 @@ public final class XmppWebSocketRoute implements HttpRoute {
 
     /** Answers plain requests, which some clients send periodically as a keepalive. */
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
-        return HttpRoute.now(HttpAnswer.of(
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
+        return HttpRoute.now(HttpRouteResponse.of(
                 HttpResponseStatus.OK,
                 "text/plain; charset=utf-8",
                 "This is the WebSocket endpoint for XMPP clients (RFC 7395).\n"));

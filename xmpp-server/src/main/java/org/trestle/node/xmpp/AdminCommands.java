@@ -8,10 +8,10 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
 import org.trestle.node.shell.ConsoleException;
 
 /** The {@code xmpp admin} commands. Administrators can manage other users from an XMPP client (XEP-0133). */
@@ -47,17 +47,17 @@ public final class AdminCommands {
                         "xmpp admin list", "", "lists the administrators", ADMINS, AdminCommands::list));
     }
 
-    private Confirmation add(Request request) throws ConsoleException {
+    private Confirmation add(ConsoleRequest request) throws ConsoleException {
         Await.appliedEverywhere(cluster, accounts.admin(request.argument(0), true));
         return Confirmation.of("user " + request.argument(0) + " is an administrator");
     }
 
-    private Confirmation del(Request request) throws ConsoleException {
+    private Confirmation del(ConsoleRequest request) throws ConsoleException {
         Await.appliedEverywhere(cluster, accounts.admin(request.argument(0), false));
         return Confirmation.of("user " + request.argument(0) + " is no longer an administrator");
     }
 
-    private List<String> list(Request request) {
+    private List<String> list(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
         return accounts.list().stream().filter(Account::admin).map(Account::jid).toList();
     }

@@ -15,22 +15,22 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.console.Usage;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.HostedDomain;
-import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.muc.store.MucServiceDomains;
 
 /** The {@code xmpp callbridge} commands, which manage the call bridges that may connect to the cluster. */
-public final class CallBridgeCommands implements Capability {
+public final class CallBridgeCommands implements Subsystem {
     private static final String SECRET_FILE = "--secret-file";
 
     /** A call bridge for display. The secret and the fingerprint are null unless they were requested. */
@@ -59,9 +59,9 @@ public final class CallBridgeCommands implements Capability {
 
     private final Cluster cluster;
     private final CallBridges callBridges;
-    private final SharedSettings settings;
+    private final ClusterWideSettingsStore settings;
 
-    public CallBridgeCommands(Cluster cluster, CallBridges callBridges, SharedSettings settings) {
+    public CallBridgeCommands(Cluster cluster, CallBridges callBridges, ClusterWideSettingsStore settings) {
         this.cluster = cluster;
         this.callBridges = callBridges;
         this.settings = settings;
@@ -113,13 +113,13 @@ public final class CallBridgeCommands implements Capability {
                         CallBridgeCommands::list));
     }
 
-    private CallBridgeView add(Request request) throws ConsoleException {
+    private CallBridgeView add(ConsoleRequest request) throws ConsoleException {
         checkAddressIsFree(cluster, settings, request.argument(0));
         CallBridge bridge = Await.appliedEverywhere(cluster, callBridges.add(request.argument(0)));
         return view(bridge, true, false);
     }
 
-    private Confirmation addSecret(Request request) throws ConsoleException, IOException {
+    private Confirmation addSecret(ConsoleRequest request) throws ConsoleException, IOException {
         String text = request.secret(SECRET_FILE, "callbridge secret", false);
         Secret secret;
         try {
@@ -134,7 +134,7 @@ public final class CallBridgeCommands implements Capability {
     }
 
     /** Rejects a call bridge name whose address would collide with a served domain or a MUC service. */
-    public static void checkAddressIsFree(Cluster cluster, SharedSettings settings, String name)
+    public static void checkAddressIsFree(Cluster cluster, ClusterWideSettingsStore settings, String name)
             throws ConsoleException {
         List<String> domains =
                 settings.domains().stream().map(HostedDomain::name).toList();
@@ -156,22 +156,22 @@ public final class CallBridgeCommands implements Capability {
         }
     }
 
-    private Confirmation del(Request request) throws ConsoleException {
+    private Confirmation del(ConsoleRequest request) throws ConsoleException {
         Await.appliedEverywhere(cluster, callBridges.del(request.argument(0)));
         return Confirmation.of("callbridge " + request.argument(0) + " deleted");
     }
 
-    private Confirmation grant(Request request) throws ConsoleException {
+    private Confirmation grant(ConsoleRequest request) throws ConsoleException {
         Await.appliedEverywhere(cluster, callBridges.grant(request.argument(0), true));
         return Confirmation.of("callbridge " + request.argument(0) + " may manage users (XEP-0133)");
     }
 
-    private Confirmation withdraw(Request request) throws ConsoleException {
+    private Confirmation withdraw(ConsoleRequest request) throws ConsoleException {
         Await.appliedEverywhere(cluster, callBridges.grant(request.argument(0), false));
         return Confirmation.of("callbridge " + request.argument(0) + " may no longer manage users");
     }
 
-    private List<CallBridgeView> list(Request request) {
+    private List<CallBridgeView> list(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
         return callBridges.list().stream()
                 .map(bridge -> view(bridge, request.has(Usage.SHOW_SECRETS), true))

@@ -9,24 +9,24 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.config.DomainName;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
-import org.trestle.node.pki.IdentityLoader;
+import org.trestle.node.console.Subsystem;
+import org.trestle.node.pki.TlsIdentityArgumentLoader;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.HostedDomain.NamedPem;
-import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
 
 /** The {@code xmpp domain} and {@code xmpp multi_domain} commands, which manage the cluster's domains. */
-public final class DomainCommands implements Capability {
+public final class DomainCommands implements Subsystem {
     private static final OutputFields<HostedDomain> FIELDS = OutputFields.<HostedDomain>of()
             .with("Domain", "domain", OutputSchema.TEXT, HostedDomain::name)
             .with("Key file", "keyFile", OutputSchema.TEXT, domain -> file(domain, HostedDomain.Identity::key))
@@ -46,16 +46,16 @@ public final class DomainCommands implements Capability {
 
     private final Cluster cluster;
     private final CallBridges callBridges;
-    private final SharedSettings settings;
-    private final IdentityLoader identities;
-    private final XmppControl xmpp;
+    private final ClusterWideSettingsStore settings;
+    private final TlsIdentityArgumentLoader identities;
+    private final XmppAdminOperations xmpp;
 
     public DomainCommands(
             Cluster cluster,
             CallBridges callBridges,
-            SharedSettings settings,
-            IdentityLoader identities,
-            XmppControl xmpp) {
+            ClusterWideSettingsStore settings,
+            TlsIdentityArgumentLoader identities,
+            XmppAdminOperations xmpp) {
         this.cluster = cluster;
         this.callBridges = callBridges;
         this.settings = settings;
@@ -95,7 +95,7 @@ public final class DomainCommands implements Capability {
                         DomainCommands::list));
     }
 
-    private Confirmation domain(Request request) throws ConsoleException {
+    private Confirmation domain(ConsoleRequest request) throws ConsoleException {
         String domain = hostName(request.argument(0));
         String former = settings.domain();
         if (domain.equals(former)) {
@@ -111,7 +111,7 @@ public final class DomainCommands implements Capability {
                                 + domain);
     }
 
-    private Confirmation add(Request request) throws ConsoleException, IOException {
+    private Confirmation add(ConsoleRequest request) throws ConsoleException, IOException {
         String domain = hostName(request.argument(0));
         String key = request.argumentOrNull(1);
         String certificate = request.argumentOrNull(2);
@@ -119,14 +119,14 @@ public final class DomainCommands implements Capability {
             throw new ConsoleException(
                     "a key needs its certificate; usage: xmpp multi_domain add <domain> <key-file> <crt-file>");
         }
-        IdentityLoader.LoadedIdentity found = key == null ? null : identities.find(request, 1, domain);
+        TlsIdentityArgumentLoader.LoadedIdentity found = key == null ? null : identities.find(request, 1, domain);
         HostedDomain.Identity identity = found == null ? null : found.packed();
         checkNotCallBridgeAddress(domain);
         boolean served = settings.domainNames().contains(domain);
         if (served && identity == null) {
             return Confirmation.of("the domain " + domain + " is already served; nothing was changed");
         }
-        List<String> files = found == null ? List.of() : IdentityLoader.sources(request, found);
+        List<String> files = found == null ? List.of() : TlsIdentityArgumentLoader.sources(request, found);
         Await.appliedEverywhere(cluster, settings.add(new HostedDomain(domain, identity)));
         xmpp.watchDomainFiles(domain, files);
         return Confirmation.of(
@@ -141,8 +141,8 @@ public final class DomainCommands implements Capability {
      * Rejects a domain that is the address of a call bridge, because the server would then answer in place of the
      * bridge.
      */
-    public static void checkNotCallBridgeAddress(CallBridges callBridges, SharedSettings settings, String domain)
-            throws ConsoleException {
+    public static void checkNotCallBridgeAddress(
+            CallBridges callBridges, ClusterWideSettingsStore settings, String domain) throws ConsoleException {
         for (CallBridge bridge : callBridges.list()) {
             for (HostedDomain served : settings.domains()) {
                 if (domain.equals(bridge.name() + "." + served.name())) {
@@ -156,7 +156,7 @@ public final class DomainCommands implements Capability {
         }
     }
 
-    private Confirmation del(Request request) throws ConsoleException {
+    private Confirmation del(ConsoleRequest request) throws ConsoleException {
         String domain = canonical(request.argument(0));
         if (domain.equals(settings.domain())) {
             throw new ConsoleException(
@@ -173,7 +173,7 @@ public final class DomainCommands implements Capability {
         return Confirmation.of("the domain " + domain + " is no longer served");
     }
 
-    private List<HostedDomain> list(Request request) {
+    private List<HostedDomain> list(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
         String primary = settings.domain();
         return settings.domains().stream()

@@ -16,7 +16,7 @@ import java.util.function.ToDoubleFunction;
 import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
-import org.trestle.auth.sasl.AccountMechanisms;
+import org.trestle.auth.sasl.AccountSaslMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.node.pki.PkiException;
@@ -41,7 +41,7 @@ public final class LoginMechanisms {
     public static SaslMechanisms mechanisms(
             XmppConfig.Clients clients,
             List<X509Certificate> authorities,
-            AccountMechanisms.Keys keys,
+            AccountSaslMechanisms.Keys keys,
             Predicate<String> anonymous,
             MeterRegistry metrics) {
         LoginRateLimiter attempts = new LoginRateLimiter(clients.attempts(), System::nanoTime);
@@ -55,12 +55,12 @@ public final class LoginMechanisms {
         registerRefusalCounter(metrics, anonymousLogins, "anonymous-address", AnonymousLoginLimiter::refusedAddresses);
         registerRefusalCounter(metrics, anonymousLogins, "anonymous", AnonymousLoginLimiter::refusedByNodeLimit);
         ClientCertificates certificates = new ClientCertificates(authorities, clients.certificateNames(), Instant::now);
-        return new AccountMechanisms(
+        return new AccountSaslMechanisms(
                 keys,
                 certificates,
                 attempts,
                 new SecureRandom(),
-                new AccountMechanisms.Anonymous(anonymous, anonymousLogins));
+                new AccountSaslMechanisms.Anonymous(anonymous, anonymousLogins));
     }
 
     /**

@@ -8,11 +8,11 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
@@ -35,9 +35,9 @@ public final class MucServiceCommands {
 
     private final Cluster cluster;
     private final CallBridges callBridges;
-    private final SharedSettings settings;
+    private final ClusterWideSettingsStore settings;
 
-    public MucServiceCommands(Cluster cluster, CallBridges callBridges, SharedSettings settings) {
+    public MucServiceCommands(Cluster cluster, CallBridges callBridges, ClusterWideSettingsStore settings) {
         this.cluster = cluster;
         this.callBridges = callBridges;
         this.settings = settings;
@@ -71,7 +71,7 @@ public final class MucServiceCommands {
         return MucServiceDomains.all(cluster.tables(), settings.domainNames()).contains(domain);
     }
 
-    private Confirmation add(Request request) throws ConsoleException {
+    private Confirmation add(ConsoleRequest request) throws ConsoleException {
         String domain = DomainCommands.canonical(request.argument(0));
         if (settings.domainNames().contains(domain)) {
             throw new ConsoleException(
@@ -86,7 +86,7 @@ public final class MucServiceCommands {
         return Confirmation.of(domain + " is now a MUC service");
     }
 
-    private Confirmation del(Request request) throws ConsoleException {
+    private Confirmation del(ConsoleRequest request) throws ConsoleException {
         String domain = DomainCommands.canonical(request.argument(0));
         if (!isMucService(domain)) {
             return Confirmation.of(domain + " is not a MUC service; nothing was changed");
@@ -104,7 +104,7 @@ public final class MucServiceCommands {
                 domain + " is no longer a MUC service; \"xmpp muc add " + domain + "\" restores it with its rooms");
     }
 
-    private List<Usage> list(Request request) {
+    private List<Usage> list(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
         return MucServiceDomains.usage(cluster.tables(), settings.domainNames());
     }

@@ -12,11 +12,11 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -39,10 +39,10 @@ public final class OperatorCommands {
     private final Cluster cluster;
     private final OperatorAccountStore operators;
     private final Accounts accounts;
-    private final SharedSettings settings;
+    private final ClusterWideSettingsStore settings;
 
     public OperatorCommands(
-            Cluster cluster, OperatorAccountStore operators, Accounts accounts, SharedSettings settings) {
+            Cluster cluster, OperatorAccountStore operators, Accounts accounts, ClusterWideSettingsStore settings) {
         this.cluster = cluster;
         this.operators = operators;
         this.accounts = accounts;
@@ -78,12 +78,12 @@ public final class OperatorCommands {
                         OperatorCommands::list));
     }
 
-    private List<Operator> list(Request request) {
+    private List<Operator> list(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
         return operators.list();
     }
 
-    private Confirmation add(Request request) throws ConsoleException, IOException {
+    private Confirmation add(ConsoleRequest request) throws ConsoleException, IOException {
         String name = name(request);
         Operator.Role role = role(request.argument(1));
         ReadBarrier.await(cluster, request);
@@ -106,7 +106,7 @@ public final class OperatorCommands {
                         + name + "\" prevents that");
     }
 
-    private static String name(Request request) throws ConsoleException {
+    private static String name(ConsoleRequest request) throws ConsoleException {
         try {
             return OperatorAccountStore.checked(request.argument(0));
         } catch (IllegalArgumentException notValid) {
@@ -122,14 +122,14 @@ public final class OperatorCommands {
                         + "\" is not a role; admin has full access, audit is read-only, api is for programs"));
     }
 
-    private Confirmation passwd(Request request) throws ConsoleException, IOException {
+    private Confirmation passwd(ConsoleRequest request) throws ConsoleException, IOException {
         String name = name(request);
         String password = request.secret(PASSWORD_FILE, "password", true);
         Await.appliedEverywhere(cluster, operators.passwd(name, password));
         return Confirmation.of("password of user " + name + " changed");
     }
 
-    private Confirmation del(Request request) throws ConsoleException {
+    private Confirmation del(ConsoleRequest request) throws ConsoleException {
         String name = name(request);
         Await.appliedEverywhere(cluster, operators.del(name));
         return Confirmation.of("user " + name + " deleted");

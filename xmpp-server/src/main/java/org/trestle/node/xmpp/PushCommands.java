@@ -6,13 +6,13 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** The {@code xmpp push} commands, which decide what push notifications (XEP-0357) reveal. */
 public final class PushCommands {
@@ -20,9 +20,9 @@ public final class PushCommands {
             .with("Sender and text in notifications", "content", OutputSchema.FLAG, included -> included);
 
     private final Cluster cluster;
-    private final SharedSettings settings;
+    private final ClusterWideSettingsStore settings;
 
-    public PushCommands(Cluster cluster, SharedSettings settings) {
+    public PushCommands(Cluster cluster, ClusterWideSettingsStore settings) {
         this.cluster = cluster;
         this.settings = settings;
     }
@@ -51,13 +51,13 @@ public final class PushCommands {
                         (commands, request) -> commands.include(false)));
     }
 
-    private boolean show(Request request) {
+    private boolean show(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
-        return settings.get(Setting.PUSH_CONTENT) != null;
+        return settings.get(ClusterWideSetting.PUSH_CONTENT) != null;
     }
 
     private Confirmation include(boolean included) throws ConsoleException {
-        Await.appliedEverywhere(cluster, settings.set(Setting.PUSH_CONTENT, included ? true : null));
+        Await.appliedEverywhere(cluster, settings.set(ClusterWideSetting.PUSH_CONTENT, included ? true : null));
         return Confirmation.of(
                 included
                         ? "push notifications contain the sender and the start of unencrypted text; the operators of the push services can read both"

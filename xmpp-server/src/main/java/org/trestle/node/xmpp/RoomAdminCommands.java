@@ -12,11 +12,11 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.PageOptions;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration;
 import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration.Details;
@@ -27,7 +27,7 @@ import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration.Summa
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** The {@code xmpp room} commands, which list, inspect and destroy rooms, and set their limits. */
 public final class RoomAdminCommands {
@@ -134,19 +134,19 @@ public final class RoomAdminCommands {
                         "xmpp room max_occupants",
                         "<count>|default",
                         "sets how many occupants a room may have",
-                        (commands, request) -> commands.set(request, Setting.ROOM_OCCUPANTS, 1)),
+                        (commands, request) -> commands.set(request, ClusterWideSetting.ROOM_OCCUPANTS, 1)),
                 CommandDefinition.change(
                         "xmpp room max_persistent",
                         "<count>|default",
                         "sets how many persistent rooms an account may have",
-                        (commands, request) -> commands.set(request, Setting.PERSISTENT_ROOMS, 0)));
+                        (commands, request) -> commands.set(request, ClusterWideSetting.PERSISTENT_ROOMS, 0)));
     }
 
     private OperatorRoomAdministration directory() {
         return new OperatorRoomAdministration(cluster.tables());
     }
 
-    private Page list(Request request) throws ConsoleException {
+    private Page list(ConsoleRequest request) throws ConsoleException {
         String given = request.argumentOrNull(0);
         String domain = given == null ? null : DomainCommands.canonical(given);
         String creator = request.option("--creator");
@@ -173,7 +173,7 @@ public final class RoomAdminCommands {
         return new Page(rooms.stream().skip(offset).limit(limit).toList(), offset, rooms.size());
     }
 
-    private Details show(Request request) throws ConsoleException {
+    private Details show(ConsoleRequest request) throws ConsoleException {
         BareJid room = room(request);
         ReadBarrier.await(cluster, request);
         Details details = directory().describe(room);
@@ -183,7 +183,7 @@ public final class RoomAdminCommands {
         return details;
     }
 
-    private Confirmation destroy(Request request) throws ConsoleException {
+    private Confirmation destroy(ConsoleRequest request) throws ConsoleException {
         BareJid room = room(request);
         String reason = request.option("--reason");
         if (reason != null && reason.length() > MAX_REASON_CHARS) {
@@ -210,25 +210,26 @@ public final class RoomAdminCommands {
         }
     }
 
-    private Limits limits(Request request) {
+    private Limits limits(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
         return new Limits(directory().maxOccupants(), directory().maxPersistentRooms());
     }
 
-    private Confirmation set(Request request, Setting<Integer> setting, int min) throws ConsoleException {
+    private Confirmation set(ConsoleRequest request, ClusterWideSetting<Integer> setting, int min)
+            throws ConsoleException {
         String text = request.argument(0);
         Integer count = text.equalsIgnoreCase("default")
                 ? null
                 : Integer.valueOf(PageOptions.number("the limit", text, min, MAX_LIMIT));
         Await.appliedEverywhere(cluster, setting.set(cluster.tables(), count));
         return Confirmation.of(
-                setting.equals(Setting.ROOM_OCCUPANTS)
+                setting.equals(ClusterWideSetting.ROOM_OCCUPANTS)
                         ? "a room may have " + count(directory().maxOccupants(), "occupant") + "; nobody is removed"
                         : "an account may have " + count(directory().maxPersistentRooms(), "persistent room")
                                 + "; existing rooms are kept");
     }
 
-    private static BareJid room(Request request) throws ConsoleException {
+    private static BareJid room(ConsoleRequest request) throws ConsoleException {
         return bareJid(request.argument(0), "a room, such as team@conference.example.com");
     }
 

@@ -18,11 +18,11 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ProgressReporter;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.roster.RosterImport;
 import org.trestle.xmpp.jid.BareJid;
@@ -65,7 +65,7 @@ public final class RosterImportCommands {
                 RosterImportCommands::importAll));
     }
 
-    private ImportResult importAll(Request request) throws ConsoleException, IOException {
+    private ImportResult importAll(ConsoleRequest request) throws ConsoleException, IOException {
         ReadBarrier.await(cluster, request);
         CsvTable table = CsvTable.read(request.terminal().file(request.argument(0)), List.of(ColumnNames.ADDRESS));
         Map<BareJid, Set<BareJid>> wanted = new LinkedHashMap<>();

@@ -16,10 +16,10 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.ProgressReporter;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.ConsoleException;
 
 /** The {@code xmpp user} commands, which manage the cluster's user accounts. */
@@ -31,9 +31,9 @@ public final class UserCommands {
 
     private final Cluster cluster;
     private final Accounts accounts;
-    private final SharedSettings settings;
+    private final ClusterWideSettingsStore settings;
 
-    public UserCommands(Cluster cluster, Accounts accounts, SharedSettings settings) {
+    public UserCommands(Cluster cluster, Accounts accounts, ClusterWideSettingsStore settings) {
         this.cluster = cluster;
         this.accounts = accounts;
         this.settings = settings;
@@ -71,7 +71,7 @@ public final class UserCommands {
                         (commands, request) -> commands.importAll(request, true)));
     }
 
-    private Confirmation add(Request request) throws ConsoleException, IOException {
+    private Confirmation add(ConsoleRequest request) throws ConsoleException, IOException {
         String jid = bareJid(request.argument(0));
         if (accounts.exists(jid)) {
             throw new ConsoleException(
@@ -98,19 +98,19 @@ public final class UserCommands {
         }
     }
 
-    private Confirmation passwd(Request request) throws ConsoleException, IOException {
+    private Confirmation passwd(ConsoleRequest request) throws ConsoleException, IOException {
         bareJid(request.argument(0));
         String password = request.secret(PASSWORD_FILE, "password", true);
         Await.appliedEverywhere(cluster, accounts.passwd(request.argument(0), password));
         return Confirmation.of("password of user " + request.argument(0) + " changed");
     }
 
-    private Confirmation del(Request request) throws ConsoleException {
+    private Confirmation del(ConsoleRequest request) throws ConsoleException {
         Await.appliedEverywhere(cluster, accounts.del(request.argument(0)));
         return Confirmation.of("user " + request.argument(0) + " deleted");
     }
 
-    private UserImportResult importAll(Request request, boolean passwords) throws ConsoleException, IOException {
+    private UserImportResult importAll(ConsoleRequest request, boolean passwords) throws ConsoleException, IOException {
         ReadBarrier.await(cluster, request);
         byte[] file = request.terminal().file(request.argument(0));
         if (request.has(DRY_RUN)) {

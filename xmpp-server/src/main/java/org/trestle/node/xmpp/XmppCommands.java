@@ -8,7 +8,7 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeAddress;
-import org.trestle.cluster.api.StateUsage;
+import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.node.cluster.ClusterLeaveProcedure;
 import org.trestle.node.config.HostName;
 import org.trestle.node.console.Await;
@@ -16,15 +16,15 @@ import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.console.Request;
-import org.trestle.node.pki.IdentityLoader;
+import org.trestle.node.pki.TlsIdentityArgumentLoader;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.HostedDomain;
-import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.policy.ConflictPolicy;
-import org.trestle.xmpp.policy.Setting;
 
 /** The {@code xmpp} commands that control this node's XMPP server and its cluster-wide settings. */
 public final class XmppCommands {
@@ -41,7 +41,7 @@ public final class XmppCommands {
             boolean enabled,
             boolean clustered,
             @Nullable String domain,
-            XmppControl.ServiceStatus serving,
+            XmppAdminOperations.ServiceStatus serving,
             int maxSessions) {}
 
     private static final OutputFields<Configuration> CONFIGURATION = OutputFields.<Configuration>of()
@@ -94,17 +94,17 @@ public final class XmppCommands {
     private final Cluster cluster;
     private final Membership membership;
     private final CallBridges callBridges;
-    private final SharedSettings settings;
-    private final IdentityLoader identities;
-    private final XmppControl xmpp;
+    private final ClusterWideSettingsStore settings;
+    private final TlsIdentityArgumentLoader identities;
+    private final XmppAdminOperations xmpp;
 
     public XmppCommands(
             Cluster cluster,
             Membership membership,
             CallBridges callBridges,
-            SharedSettings settings,
-            IdentityLoader identities,
-            XmppControl xmpp) {
+            ClusterWideSettingsStore settings,
+            TlsIdentityArgumentLoader identities,
+            XmppAdminOperations xmpp) {
         this.cluster = cluster;
         this.membership = membership;
         this.callBridges = callBridges;
@@ -190,8 +190,8 @@ public final class XmppCommands {
     }
 
     private Configuration show() {
-        XmppControl.ServiceStatus serving = xmpp.status();
-        Integer max = settings.get(Setting.MAX_SESSIONS);
+        XmppAdminOperations.ServiceStatus serving = xmpp.status();
+        Integer max = settings.get(ClusterWideSetting.MAX_SESSIONS);
         return new Configuration(
                 xmpp.state().enabled(),
                 cluster.status().clustered(),
@@ -204,8 +204,8 @@ public final class XmppCommands {
         return max == UNLIMITED ? "unlimited" : String.valueOf(max);
     }
 
-    private Status status(Request request) {
-        StateUsage state = cluster.status().state();
+    private Status status(ConsoleRequest request) {
+        ReplicatedStateMemoryUsage state = cluster.status().state();
         boolean serves = xmpp.status().running() && cluster.serving() && settings.domain() != null;
         return new Status(
                 xmpp.status().statusText(),
@@ -229,7 +229,7 @@ public final class XmppCommands {
                         ? new CheckResult(true, "Domain configured")
                         : new CheckResult(false, "Domain not configured: run \"xmpp domain <domain-name>\""));
         checks.add(new CheckResult(true, "Key and certificate pair match"));
-        XmppControl.ServiceStatus serving = xmpp.status();
+        XmppAdminOperations.ServiceStatus serving = xmpp.status();
         checks.add(
                 new CheckResult(serving.running(), serving.running() ? "XMPP server enabled" : serving.statusText()));
         return checks;
@@ -249,7 +249,7 @@ public final class XmppCommands {
         return Confirmation.of("XMPP server restarted");
     }
 
-    private Confirmation reset(Request request) throws ConsoleException {
+    private Confirmation reset(ConsoleRequest request) throws ConsoleException {
         boolean disabled =
                 cluster.status().clustered() && new ClusterLeaveProcedure(cluster, membership, xmpp).leave(request);
         for (var bridge : callBridges.list()) {
@@ -260,13 +260,13 @@ public final class XmppCommands {
                 + (disabled ? "; it refuses XMPP connections until you run \"xmpp enable\"" : ""));
     }
 
-    private Confirmation listen(Request request) throws ConsoleException {
+    private Confirmation listen(ConsoleRequest request) throws ConsoleException {
         List<String> interfaces = request.isNone() ? List.of() : List.copyOf(request.arguments());
         xmpp.change(xmpp.state().withListen(interfaces));
         return Confirmation.of("listening on " + String.join(" ", xmpp.status().listening()));
     }
 
-    private Confirmation certs(Request request) throws ConsoleException, java.io.IOException {
+    private Confirmation certs(ConsoleRequest request) throws ConsoleException, java.io.IOException {
         if (request.isNone()) {
             xmpp.change(xmpp.state().withCertificate(null));
             return Confirmation.of("this node uses its own self-signed certificate: "
@@ -277,7 +277,7 @@ public final class XmppCommands {
                     "the certificate file is missing; usage: xmpp certs <key-file> <crt-file> [<crt-bundle>]");
         }
         String domain = settings.domain();
-        IdentityLoader.LoadedIdentity found = identities.find(request, 0, domain);
+        TlsIdentityArgumentLoader.LoadedIdentity found = identities.find(request, 0, domain);
         identities.warnAboutMissingNames(
                 request,
                 found,
@@ -298,29 +298,29 @@ public final class XmppCommands {
                 .orElse(null);
     }
 
-    private Confirmation maxSessions(Request request) throws ConsoleException {
+    private Confirmation maxSessions(ConsoleRequest request) throws ConsoleException {
         String word = request.argument(0);
         if (request.isNone()) {
-            Await.appliedEverywhere(cluster, settings.set(Setting.MAX_SESSIONS, null));
+            Await.appliedEverywhere(cluster, settings.set(ClusterWideSetting.MAX_SESSIONS, null));
             return Confirmation.of("Max sessions per user: " + xmpp.maxSessions() + ", as configured");
         }
         int max = word.equalsIgnoreCase("unlimited") ? UNLIMITED : number(word);
-        Await.appliedEverywhere(cluster, settings.set(Setting.MAX_SESSIONS, max));
+        Await.appliedEverywhere(cluster, settings.set(ClusterWideSetting.MAX_SESSIONS, max));
         return Confirmation.of("Max sessions per user: " + limit(max));
     }
 
-    private Confirmation resourceConflict(Request request) throws ConsoleException {
+    private Confirmation resourceConflict(ConsoleRequest request) throws ConsoleException {
         ConflictPolicy policy = ConflictPolicy.of(request.argument(0));
         if (policy == null) {
             throw new ConsoleException("\"" + request.argument(0)
                     + "\" is not a policy; use replace (closes the older session), refuse (rejects the "
                     + "newer session) or rename (assigns the newer session another resource)");
         }
-        Await.appliedEverywhere(cluster, settings.set(Setting.RESOURCE_CONFLICT, policy));
+        Await.appliedEverywhere(cluster, settings.set(ClusterWideSetting.RESOURCE_CONFLICT, policy));
         return Confirmation.of("resource conflict policy: " + policy.settingValue());
     }
 
-    private Confirmation drain(Request request) throws ConsoleException {
+    private Confirmation drain(ConsoleRequest request) throws ConsoleException {
         String host = request.argument(0);
         if (host.equalsIgnoreCase("off")) {
             xmpp.drain(null);
@@ -353,18 +353,18 @@ public final class XmppCommands {
         throw new ConsoleException("a user needs at least 1 session, not " + word);
     }
 
-    private Confirmation motd(Request request) throws ConsoleException {
+    private Confirmation motd(ConsoleRequest request) throws ConsoleException {
         String message = String.join(" ", request.arguments());
         if (message.length() > MAX_MOTD_CHARS) {
             throw new ConsoleException(
                     "the message has " + message.length() + " characters; the maximum is " + MAX_MOTD_CHARS);
         }
-        Await.appliedEverywhere(cluster, settings.set(Setting.MOTD, message));
+        Await.appliedEverywhere(cluster, settings.set(ClusterWideSetting.MOTD, message));
         return Confirmation.of("message set");
     }
 
     private Confirmation deleteMotd() throws ConsoleException {
-        Await.appliedEverywhere(cluster, settings.set(Setting.MOTD, null));
+        Await.appliedEverywhere(cluster, settings.set(ClusterWideSetting.MOTD, null));
         return Confirmation.of("message removed");
     }
 }

@@ -7,7 +7,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.AttemptLimits;
-import org.trestle.auth.attempts.FailureRate;
+import org.trestle.auth.attempts.LoginFailureRateLimit;
 import org.trestle.auth.cert.CertificateJidField;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.Options;
@@ -127,8 +127,9 @@ public record XmppConfig(
                 budget(options, ANONYMOUS + "per-node", MIN_RECOVERY));
     }
 
-    private static FailureRate budget(Options options, String name, Duration shortest) throws ConfigurationException {
-        return new FailureRate(
+    private static LoginFailureRateLimit budget(Options options, String name, Duration shortest)
+            throws ConfigurationException {
+        return new LoginFailureRateLimit(
                 options.count(name, 1, MAX_COUNT), options.duration(name + "-recovery", shortest, MAX_RECOVERY));
     }
 

@@ -20,10 +20,10 @@ import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Await;
 import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.ports.PortCheck;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.LocalNodeSettings;
-import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.xmpp.XmppControl.ServiceStatus;
+import org.trestle.node.xmpp.XmppAdminOperations.ServiceStatus;
 import org.trestle.xmpp.federation.Federation;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.server.ConnectedPeerInfo;
@@ -210,7 +210,10 @@ public final class XmppService {
 
     /** Returns the status that the {@code xmpp} command shows. */
     ServiceStatus status(
-            LocalNodeSettings state, ServerIdentity identity, SharedSettings settings, BooleanSupplier quorum) {
+            LocalNodeSettings state,
+            ServerIdentity identity,
+            ClusterWideSettingsStore settings,
+            BooleanSupplier quorum) {
         List<String> listening =
                 state.listen().isEmpty() ? List.of(config.listen().address()) : state.listen();
         return new ServiceStatus(
@@ -222,7 +225,7 @@ public final class XmppService {
                 identity.bundleFile());
     }
 
-    private String statusText(LocalNodeSettings state, SharedSettings settings, BooleanSupplier quorum) {
+    private String statusText(LocalNodeSettings state, ClusterWideSettingsStore settings, BooleanSupplier quorum) {
         String reason = failure;
         if (!state.enabled()) {
             return "XMPP server not running (disabled; \"xmpp enable\" starts it)";

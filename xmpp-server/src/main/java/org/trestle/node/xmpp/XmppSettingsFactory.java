@@ -11,12 +11,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.PortTlsContextSupplier;
 import org.trestle.net.SniKeyManager;
-import org.trestle.net.admission.HandshakeGate;
-import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.net.admission.ConcurrentHandshakeLimiter;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.feature.ExternalServices;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.server.XmppServer;
@@ -34,9 +34,9 @@ public final class XmppSettingsFactory {
 
     private final NodeConfig node;
     private final XmppConfig config;
-    private final ExternalServices services;
+    private final ExtDiscoServiceProvider services;
     private final LoginListener logins;
-    private final BufferBudgets buffers;
+    private final ConnectionResourceBudgets buffers;
     private final PortTlsContextSupplier clients;
     private final PortTlsContextSupplier components;
 
@@ -51,9 +51,9 @@ public final class XmppSettingsFactory {
             XmppConfig config,
             SniKeyManager keys,
             List<X509Certificate> authorities,
-            ExternalServices services,
+            ExtDiscoServiceProvider services,
             LoginListener logins,
-            BufferBudgets buffers)
+            ConnectionResourceBudgets buffers)
             throws ConsoleException {
         this.node = node;
         this.config = config;
@@ -73,7 +73,7 @@ public final class XmppSettingsFactory {
     }
 
     /** Returns the memory limits for network buffers, which XMPP shares with the node's other ports. */
-    public BufferBudgets buffers() {
+    public ConnectionResourceBudgets buffers() {
         return buffers;
     }
 
@@ -92,7 +92,7 @@ public final class XmppSettingsFactory {
                         !(config.clients().plainOnLoopback() && loopbackOnly),
                         ClientSettings.DEFAULT.saslAttempts(),
                         streams(limits.clients()),
-                        HandshakeGate.unlimited(),
+                        ConcurrentHandshakeLimiter.unlimited(),
                         config.clientProxies().rules()),
                 new ComponentSettings(
                         config.plainNetworks(),

@@ -3,9 +3,9 @@ package org.trestle.store.codec;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
-import org.trestle.store.KeyQuery;
-import org.trestle.store.KeyedPage;
-import org.trestle.store.KeyedRecord;
+import org.trestle.store.KeyValueQuery;
+import org.trestle.store.KeyValueQueryResult;
+import org.trestle.store.KeyValueRecord;
 
 /** Encodes the queries that a node with an incomplete store forwards to another node, and their results. */
 public final class QueryCodec {
@@ -60,7 +60,7 @@ public final class QueryCodec {
                 in.number());
     }
 
-    public static void writeKeyQuery(StoreEncoder out, KeyQuery query) {
+    public static void writeKeyQuery(StoreEncoder out, KeyValueQuery query) {
         out.text(query.owner())
                 .list(query.keys(), out::text)
                 .text(query.prefix())
@@ -69,11 +69,11 @@ public final class QueryCodec {
                 .number(query.max());
     }
 
-    public static KeyQuery readKeyQuery(StoreDecoder in) {
-        return new KeyQuery(in.text(), in.list(in::text), in.text(), in.text(), in.flag(), (int) in.number());
+    public static KeyValueQuery readKeyQuery(StoreDecoder in) {
+        return new KeyValueQuery(in.text(), in.list(in::text), in.text(), in.text(), in.flag(), (int) in.number());
     }
 
-    public static void writeKeyedPage(StoreEncoder out, KeyedPage page) {
+    public static void writeKeyedPage(StoreEncoder out, KeyValueQueryResult page) {
         out.text(page.owner())
                 .number(page.version())
                 .number(page.ownerBytes())
@@ -87,12 +87,12 @@ public final class QueryCodec {
                 .flag(page.complete());
     }
 
-    public static KeyedPage readKeyedPage(StoreDecoder in) {
-        return new KeyedPage(
+    public static KeyValueQueryResult readKeyedPage(StoreDecoder in) {
+        return new KeyValueQueryResult(
                 in.text(),
                 in.number(),
                 in.number(),
-                in.list(() -> new KeyedRecord(in.text(), in.bytes(), (int) in.number(), in.number(), in.number())),
+                in.list(() -> new KeyValueRecord(in.text(), in.bytes(), (int) in.number(), in.number(), in.number())),
                 in.flag());
     }
 }

@@ -6,7 +6,7 @@ import java.util.Base64;
 import javax.crypto.Cipher;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 
 /**
  * Converts between a record's position (time and sequence number) and its ID in one archive. An ID is one AES block,
@@ -24,7 +24,7 @@ public final class RecordIds {
     private final Cipher decrypt;
     private final long hashSeed;
 
-    /** @param seed the cluster's secret random bytes, from which the AES key is taken; see {@code StoreRecordSequenceHead.seed()} */
+    /** @param seed the cluster's secret random bytes, from which the AES key is taken; see {@code LatestStoreWritePosition.seed()} */
     // ECB mode is safe here: each ID is a single block, and no two records encrypt the same plaintext.
     @SuppressWarnings("InsecureCryptoUsage")
     public RecordIds(byte[] seed) {
@@ -40,7 +40,7 @@ public final class RecordIds {
         }
     }
 
-    public String id(ArchiveName archive, RecordPosition position) {
+    public String id(ArchiveIdentifier archive, RecordPosition position) {
         ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES)
                 .putLong(position.time() << 16 | position.sequence() >>> 32)
                 .putInt((int) position.sequence())
@@ -52,7 +52,7 @@ public final class RecordIds {
      * Decodes a record ID to the record's position (time and sequence number). Returns null if {@link #id} did not
      * produce the ID for this archive.
      */
-    public @Nullable RecordPosition position(ArchiveName archive, String id) {
+    public @Nullable RecordPosition position(ArchiveIdentifier archive, String id) {
         byte[] encrypted;
         try {
             encrypted = id.length() == ID_CHARS ? Base64.getUrlDecoder().decode(id) : new byte[0];
@@ -78,7 +78,7 @@ public final class RecordIds {
         return hash;
     }
 
-    private int tag(ArchiveName archive) {
+    private int tag(ArchiveIdentifier archive) {
         return 31 * archive.owner().hashCode() + archive.name().hashCode();
     }
 }

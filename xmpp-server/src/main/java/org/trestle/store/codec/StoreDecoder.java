@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 
 /**
  * Reads the fields that {@link StoreEncoder} wrote. Length fields in the input are not trusted, and malformed input
@@ -52,8 +52,8 @@ public final class StoreDecoder {
         return flag() ? text() : null;
     }
 
-    public ArchiveName archive() {
-        return new ArchiveName(text(), text());
+    public ArchiveIdentifier archive() {
+        return new ArchiveIdentifier(text(), text());
     }
 
     public <T> List<T> list(Supplier<T> reader) {

@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 
 /** Writes the fields that {@link StoreDecoder} reads. */
 public final class StoreEncoder {
@@ -47,7 +47,7 @@ public final class StoreEncoder {
         return value == null ? flag(false) : flag(true).text(value);
     }
 
-    public StoreEncoder archive(ArchiveName archive) {
+    public StoreEncoder archive(ArchiveIdentifier archive) {
         return text(archive.owner()).text(archive.name());
     }
 

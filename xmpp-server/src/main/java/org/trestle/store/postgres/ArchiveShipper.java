@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.FailureCauses;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Tables;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;
@@ -52,10 +52,10 @@ final class ArchiveShipper {
      * Returns the sequence number of the last store operation that was copied to PostgreSQL. Throws if the database
      * belongs to another cluster, or lacks records that the nodes have already evicted.
      */
-    long shipped(SqlSession sql, StoreRecordSequenceHead head, boolean lock) throws SQLException {
+    long shipped(SqlSession sql, LatestStoreWritePosition head, boolean lock) throws SQLException {
         // Read the eviction horizon before the database's progress. In the opposite order, a concurrent eviction could
         // move the horizon past the progress, and the database would wrongly appear to have lost records.
-        EvictionHorizon horizon = EvictionHorizon.of(tables);
+        ArchiveEvictionWatermark horizon = ArchiveEvictionWatermark.of(tables);
         ShippingProgress progress = ShippingProgress.read(sql, lock);
         String conflict = progress.conflict(head, horizon);
         if (conflict != null) {
@@ -71,7 +71,7 @@ final class ArchiveShipper {
      *
      * @param timeout the timeout for each deletion, which may remove a whole archive
      */
-    long shipBatch(PostgresDatabase database, StoreRecordSequenceHead head, Duration timeout) throws SQLException {
+    long shipBatch(PostgresDatabase database, LatestStoreWritePosition head, Duration timeout) throws SQLException {
         return database.transaction(sql -> {
             // Set timeouts so that PostgreSQL aborts the transaction of a paused node, which would otherwise hold the
             // row lock indefinitely.
@@ -117,7 +117,7 @@ final class ArchiveShipper {
         // Read the eviction horizon (the replicated row that records how far records were evicted) before checking the
         // settings. If an operator configures another database after the check, that also rewrites this row, so the
         // conditional commit below fails and nothing is evicted.
-        EvictionHorizon horizon = EvictionHorizon.of(tables);
+        ArchiveEvictionWatermark horizon = ArchiveEvictionWatermark.of(tables);
         StoreOperation.Evict eviction = await(store.locally(
                         copy -> copy.completeEngine().nextEviction(before, through, RECORDS_PER_DELETION),
                         Optional.<StoreOperation.Evict>empty()))

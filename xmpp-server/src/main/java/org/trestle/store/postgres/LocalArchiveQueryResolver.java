@@ -22,7 +22,7 @@ final class LocalArchiveQueryResolver {
      * Tries to answer the query from the nodes' stores. Completes with the page, or with an empty {@code Optional} if
      * PostgreSQL must answer.
      *
-     * @param horizon supplies the time before which records may have been evicted ({@link EvictionHorizon#time}). It is
+     * @param horizon supplies the time before which records may have been evicted ({@link ArchiveEvictionWatermark#time}). It is
      *     called after the records are read, so that it covers any eviction during the read
      */
     static CompletionStage<Optional<ArchivePage>> answer(

@@ -6,12 +6,12 @@ import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Tables;
 import org.trestle.store.replica.ReplicatedStore;
 
-/** The {@link PostgresControl} of a running node. */
-public final class PostgresAdministration implements PostgresControl {
+/** The {@link PostgresAdminOperations} of a running node. */
+public final class PostgresAdministration implements PostgresAdminOperations {
     private final ReplicatedStore store;
     private final Tables tables;
 
@@ -22,7 +22,7 @@ public final class PostgresAdministration implements PostgresControl {
 
     @Override
     public @Nullable Instant evictedBefore() {
-        long time = EvictionHorizon.of(tables).time();
+        long time = ArchiveEvictionWatermark.of(tables).time();
         return time == 0 ? null : Instant.ofEpochMilli(time);
     }
 
@@ -31,8 +31,8 @@ public final class PostgresAdministration implements PostgresControl {
         if (!store.isAvailable()) {
             throw new RefusedException("a node still runs an older release; upgrade all nodes first");
         }
-        EvictionHorizon horizon = EvictionHorizon.of(tables);
-        StoreRecordSequenceHead head = store.head();
+        ArchiveEvictionWatermark horizon = ArchiveEvictionWatermark.of(tables);
+        LatestStoreWritePosition head = store.head();
         boolean inUse = PostgresSettings.of(tables) != null;
         ShippingProgress progress = run(settings.location(), sql -> {
             ShippingProgress found = ShippingProgress.read(sql, true);
@@ -56,7 +56,7 @@ public final class PostgresAdministration implements PostgresControl {
 
     @Override
     public Change disconnect(boolean force) throws RefusedException {
-        EvictionHorizon horizon = EvictionHorizon.of(tables);
+        ArchiveEvictionWatermark horizon = ArchiveEvictionWatermark.of(tables);
         if (horizon.time() > 0 && !force) {
             throw new RefusedException("only the database has the messages before "
                     + Instant.ofEpochMilli(horizon.time()).truncatedTo(ChronoUnit.SECONDS)
@@ -69,7 +69,7 @@ public final class PostgresAdministration implements PostgresControl {
 
     @Override
     public Usage inspect(PostgresLocation location) throws RefusedException {
-        StoreRecordSequenceHead head = store.head();
+        LatestStoreWritePosition head = store.head();
         return run(location, sql -> {
             long backlog = head == null
                     ? 0

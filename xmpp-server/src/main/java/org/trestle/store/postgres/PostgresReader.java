@@ -12,14 +12,14 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
 import org.trestle.store.StoreException;
 import org.trestle.store.codec.RecordIds;
 import org.trestle.store.codec.RecordPosition;
-import org.trestle.store.sqlite.StoreTotals;
+import org.trestle.store.sqlite.StorageUsageTotals;
 
 /** Answers archive queries from the database. A page is one range of an index, so its cost does not depend on the size of the tables. */
 final class PostgresReader {
@@ -42,7 +42,7 @@ final class PostgresReader {
 
     /** Returns the position of the record with this ID, or null if the archive lacks it. */
     @Nullable
-    RecordPosition find(ArchiveName name, String id) throws SQLException {
+    RecordPosition find(ArchiveIdentifier name, String id) throws SQLException {
         UUID archive = PostgresSchema.id(name);
         RecordPosition position = ids.position(name, id);
         if (position != null
@@ -62,7 +62,7 @@ final class PostgresReader {
                 id.getBytes(UTF_8));
     }
 
-    private RecordPosition require(ArchiveName archive, String id) throws SQLException {
+    private RecordPosition require(ArchiveIdentifier archive, String id) throws SQLException {
         RecordPosition position = find(archive, id);
         if (position == null) {
             throw StoreException.unknownId();
@@ -72,11 +72,11 @@ final class PostgresReader {
 
     /** A WHERE clause with its arguments. */
     private final class Condition {
-        private final ArchiveName archive;
+        private final ArchiveIdentifier archive;
         private final StringBuilder text = new StringBuilder(" FROM trestle_records WHERE archive = ?");
         private final List<Object> arguments = new ArrayList<>();
 
-        Condition(ArchiveName archive) {
+        Condition(ArchiveIdentifier archive) {
             this.archive = archive;
             arguments.add(PostgresSchema.id(archive));
         }
@@ -150,7 +150,7 @@ final class PostgresReader {
         return new ArchivePage(records, records.size() == rows.size(), total);
     }
 
-    private Optional<ArchiveRecord> record(ArchiveName archive, ResultSet row) throws SQLException {
+    private Optional<ArchiveRecord> record(ArchiveIdentifier archive, ResultSet row) throws SQLException {
         RecordPosition position = new RecordPosition(row.getLong(1), row.getLong(2));
         String peer = new String(row.getBytes(3), UTF_8);
         byte[] importedId = row.getBytes(4);
@@ -162,10 +162,10 @@ final class PostgresReader {
                         payload));
     }
 
-    List<ArchiveName> archivesAfter(ArchiveName after, int max) throws SQLException {
+    List<ArchiveIdentifier> archivesAfter(ArchiveIdentifier after, int max) throws SQLException {
         return sql.list(
                 "SELECT owner, name FROM trestle_archives WHERE owner >= ? AND (owner, name) > (?, ?) ORDER BY owner, name LIMIT ?",
-                row -> new ArchiveName(row.getString(1), row.getString(2)),
+                row -> new ArchiveIdentifier(row.getString(1), row.getString(2)),
                 after.owner(),
                 after.owner(),
                 after.name(),
@@ -176,11 +176,11 @@ final class PostgresReader {
      * Returns the amount of data of one owner, or of all owners if {@code owner} is null. The archive totals come from
      * PostgreSQL, and the key-value totals from {@code local}.
      */
-    StoreTotals totals(@Nullable String owner, StoreTotals local) throws SQLException {
+    StorageUsageTotals totals(@Nullable String owner, StorageUsageTotals local) throws SQLException {
         return sql.list(
                         "SELECT count(*), sum(records), sum(bytes) FROM trestle_archives"
                                 + (owner == null ? "" : " WHERE owner = ?"),
-                        row -> new StoreTotals(
+                        row -> new StorageUsageTotals(
                                 row.getLong(1),
                                 row.getLong(2),
                                 row.getLong(3),

@@ -8,7 +8,7 @@ import java.security.NoSuchAlgorithmException;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 
 /** The tables in the database. Their version is the number of migrations that have been applied. */
 final class PostgresSchema {
@@ -67,7 +67,7 @@ final class PostgresSchema {
     }
 
     /** Returns the ID of an archive. */
-    static UUID id(ArchiveName archive) {
+    static UUID id(ArchiveIdentifier archive) {
         try {
             ByteBuffer hash = ByteBuffer.wrap(MessageDigest.getInstance("SHA-256")
                     .digest((archive.owner() + "\0" + archive.name()).getBytes(UTF_8)));

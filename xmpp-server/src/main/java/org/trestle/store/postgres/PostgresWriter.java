@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.trestle.store.ArchiveEntry;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.codec.RecordIds;
 import org.trestle.store.codec.RecordPosition;
@@ -35,7 +35,7 @@ final class PostgresWriter {
 
     // These fields collect consecutive inserts, which flush() writes in one batch.
     private final List<@Nullable Object[]> rows = new ArrayList<>();
-    private final Map<ArchiveName, Growth> growth = new HashMap<>();
+    private final Map<ArchiveIdentifier, Growth> growth = new HashMap<>();
     private final Set<ImportedId> imported = new LinkedHashSet<>();
 
     private record Growth(UUID id, long records, long bytes) {}
@@ -189,11 +189,12 @@ final class PostgresWriter {
             return List.of(new StoreOperation.Expire(last + 1));
         }
         List<StoreOperation> trims = new ArrayList<>();
-        List<Map.Entry<ArchiveName, Long>> oversized = sql.list(
+        List<Map.Entry<ArchiveIdentifier, Long>> oversized = sql.list(
                 "SELECT owner, name, bytes FROM trestle_archives WHERE bytes > ? ORDER BY bytes DESC LIMIT 10",
-                row -> Map.entry(new ArchiveName(row.getString(1), row.getString(2)), row.getLong(3) - maxArchiveBytes),
+                row -> Map.entry(
+                        new ArchiveIdentifier(row.getString(1), row.getString(2)), row.getLong(3) - maxArchiveBytes),
                 maxArchiveBytes);
-        for (Map.Entry<ArchiveName, Long> archive : oversized) {
+        for (Map.Entry<ArchiveIdentifier, Long> archive : oversized) {
             trims.addAll(sql.list(
                     """
                     SELECT time, sequence FROM (

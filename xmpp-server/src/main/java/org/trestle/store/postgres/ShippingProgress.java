@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
-import org.trestle.store.ArchiveName;
+import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.codec.RecordIds;
 import org.trestle.store.codec.RecordPosition;
 
@@ -32,7 +32,7 @@ record ShippingProgress(boolean claimed, long lineage, long history, long shippe
         return progress;
     }
 
-    static void write(SqlSession sql, StoreRecordSequenceHead head, long shipped) throws SQLException {
+    static void write(SqlSession sql, LatestStoreWritePosition head, long shipped) throws SQLException {
         sql.update(
                 "UPDATE trestle_progress SET lineage = ?, history = ?, shipped = ?",
                 lineageOf(head),
@@ -40,16 +40,16 @@ record ShippingProgress(boolean claimed, long lineage, long history, long shippe
                 shipped);
     }
 
-    static long lineageOf(StoreRecordSequenceHead head) {
+    static long lineageOf(LatestStoreWritePosition head) {
         // Derive a fingerprint of the secret key for record IDs by encrypting a fixed block. The result does not reveal
         // the key.
-        String id = new RecordIds(head.seed()).id(new ArchiveName("", ""), new RecordPosition(0, 0));
+        String id = new RecordIds(head.seed()).id(new ArchiveIdentifier("", ""), new RecordPosition(0, 0));
         return ByteBuffer.wrap(Base64.getUrlDecoder().decode(id)).getLong();
     }
 
     /** Returns why this cluster must not use the database, or null if it may. */
     @Nullable
-    String conflict(StoreRecordSequenceHead head, EvictionHorizon horizon) {
+    String conflict(LatestStoreWritePosition head, ArchiveEvictionWatermark horizon) {
         if (claimed && history != head.history()) {
             return "the database is in use by another cluster, or by the cluster that this node has left";
         }

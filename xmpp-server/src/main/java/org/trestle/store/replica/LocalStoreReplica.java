@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.FailureCauses;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.store.StoreException;
 import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.SequencedOperation;
@@ -47,7 +47,7 @@ public final class LocalStoreReplica {
     private long uncommittedBytes;
     private long lastCommit = System.nanoTime();
     private long lastAttempt;
-    private @Nullable StoreRecordSequenceHead head;
+    private @Nullable LatestStoreWritePosition head;
     private @Nullable SqliteEngine engine;
     private @Nullable String failure;
     private @Nullable String damage;
@@ -86,7 +86,7 @@ public final class LocalStoreReplica {
      * Records {@code received} as the latest store operation that this node has received from the Raft log, and opens
      * the matching SQLite file if it is not open. After a failure, opening is retried at most once a second.
      */
-    void follow(StoreRecordSequenceHead received) {
+    void follow(LatestStoreWritePosition received) {
         if (head != null && head.history() != received.history()) {
             release();
         }
@@ -351,7 +351,7 @@ public final class LocalStoreReplica {
         }
     }
 
-    private StoreRecordSequenceHead head() {
+    private LatestStoreWritePosition head() {
         if (head == null) {
             throw new IllegalStateException("the store has not received a record yet");
         }

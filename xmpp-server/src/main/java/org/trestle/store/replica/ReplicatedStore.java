@@ -8,55 +8,55 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
-import org.trestle.store.KeyQuery;
-import org.trestle.store.KeyedPage;
+import org.trestle.store.KeyValueQuery;
+import org.trestle.store.KeyValueQueryResult;
 import org.trestle.store.Store;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreListener;
 import org.trestle.store.StoreWrite;
-import org.trestle.store.sqlite.StoreTotals;
+import org.trestle.store.sqlite.StorageUsageTotals;
 
 /**
  * The {@link Store} implementation of one node. Writes go through the Raft log. Reads use this node's replica, or are
  * forwarded to another node while this replica is incomplete or has failed. Thread-safe.
  */
 public final class ReplicatedStore implements Store, AutoCloseable {
-    private final CommittedRecordDispatcher feed;
+    private final CommittedStoreWriteDispatcher feed;
     private final StoreWorker worker;
     private final Cluster cluster;
     private final Timers timers;
     private final StoreRpc rpc;
-    private final StoreAdmission admission;
+    private final StoreDiskSpaceGuard admission;
     private final StoreCatchUp catchUp;
     private final StoreMaintenance maintenance;
     private final StoreMeters meters;
-    private final Subscription limitChanges;
-    private volatile ArchiveTier tier = ArchiveTier.NONE;
+    private final ListenerRegistration limitChanges;
+    private volatile ExternalArchiveStorage tier = ExternalArchiveStorage.NONE;
 
     /**
      * @param feed delivers the store operations from the Raft state machine; the caller must close it after it has
      *     closed the cluster
      */
-    public ReplicatedStore(CommittedRecordDispatcher feed, Cluster cluster, Timers timers, MeterRegistry registry) {
+    public ReplicatedStore(CommittedStoreWriteDispatcher feed, Cluster cluster, Timers timers, MeterRegistry registry) {
         this.feed = feed;
         this.worker = feed.worker;
         this.cluster = cluster;
         this.timers = timers;
         rpc = new StoreRpc(cluster, worker);
-        admission = new StoreAdmission(cluster, worker::health);
+        admission = new StoreDiskSpaceGuard(cluster, worker::health);
         catchUp = new StoreCatchUp(worker, rpc, timers);
         meters = new StoreMeters(worker, registry);
         maintenance = new StoreMaintenance(
-                this, cluster, worker, admission, timers, new TaskMonitor("store-maintenance", registry));
+                this, cluster, worker, admission, timers, new BackgroundTaskHealth("store-maintenance", registry));
         limitChanges = cluster.tables().watch(StoreLimits.TABLE, (before, after) -> maintenance.limitsChanged());
     }
 
@@ -79,7 +79,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     }
 
     @Override
-    public Subscription listen(StoreListener listener) {
+    public ListenerRegistration listen(StoreListener listener) {
         return feed.listen(listener);
     }
 
@@ -89,17 +89,17 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     }
 
     /** Sets the external database that holds the archive records which were removed from the nodes' disks. */
-    public void useTier(ArchiveTier external) {
+    public void useTier(ExternalArchiveStorage external) {
         tier = external;
     }
 
-    ArchiveTier tier() {
+    ExternalArchiveStorage tier() {
         return tier;
     }
 
     /** Returns the names of the archives after the given one, ordered by owner and name, including evicted ones. */
-    public CompletionStage<List<ArchiveName>> archivesAfter(ArchiveName after, int max) {
-        return locally(copy -> copy.completeEngine().archivesAfter(after, max), List.<ArchiveName>of())
+    public CompletionStage<List<ArchiveIdentifier>> archivesAfter(ArchiveIdentifier after, int max) {
+        return locally(copy -> copy.completeEngine().archivesAfter(after, max), List.<ArchiveIdentifier>of())
                 .thenCompose(local -> tier.archivesAfter(after, max, local));
     }
 
@@ -107,13 +107,13 @@ public final class ReplicatedStore implements Store, AutoCloseable {
      * Returns the amount of data of one owner, or of all owners if {@code owner} is null. Records that exist only in
      * the external database are included.
      */
-    public CompletionStage<StoreTotals> totals(@Nullable String owner) {
-        return locally(copy -> copy.completeEngine().totals(owner), StoreTotals.NONE)
+    public CompletionStage<StorageUsageTotals> totals(@Nullable String owner) {
+        return locally(copy -> copy.completeEngine().totals(owner), StorageUsageTotals.NONE)
                 .thenCompose(local -> tier.totals(owner, local));
     }
 
     private CompletionStage<ArchivePage> queryCopies(ArchiveQuery query) {
-        StoreRecordSequenceHead head = head();
+        LatestStoreWritePosition head = head();
         if (head != null) {
             return readAnywhere(head, copy -> copy.completeEngine().query(query), at -> rpc.query(at, query));
         }
@@ -128,23 +128,24 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<KeyedPage> read(KeyQuery query) {
+    public CompletionStage<KeyValueQueryResult> read(KeyValueQuery query) {
         // Read the version of the owner's records before the position of the last applied operation. The read waits for
         // that position, so the returned records are at least as new as the version that is returned with them.
-        long version = ConditionalWriteVersions.current(cluster.tables(), query.owner());
-        StoreRecordSequenceHead head = head();
+        long version = OptimisticLockVersions.current(cluster.tables(), query.owner());
+        LatestStoreWritePosition head = head();
         if (head == null) {
-            return CompletableFuture.completedFuture(new KeyedPage(query.owner(), version, 0, List.of(), true));
+            return CompletableFuture.completedFuture(
+                    new KeyValueQueryResult(query.owner(), version, 0, List.of(), true));
         }
         return readAnywhere(head, copy -> copy.completeEngine().read(query), at -> rpc.read(at, query))
-                .thenApply(page ->
-                        new KeyedPage(page.owner(), version, page.ownerBytes(), page.records(), page.complete()));
+                .thenApply(page -> new KeyValueQueryResult(
+                        page.owner(), version, page.ownerBytes(), page.records(), page.complete()));
     }
 
     private <T> CompletionStage<T> readAnywhere(
-            StoreRecordSequenceHead head,
+            LatestStoreWritePosition head,
             StoreTask<T> local,
-            Function<StoreRecordSequenceHead, CompletionStage<T>> remote) {
+            Function<LatestStoreWritePosition, CompletionStage<T>> remote) {
         return meters.timeRead(
                 worker.submit(head.history(), head.sequence(), local).exceptionallyCompose(failure -> {
                     // Forward the failed read to another node, except in two cases. If the record does not exist,
@@ -163,7 +164,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
      * Raft log. If the cluster has never stored anything, completes with {@code empty} instead.
      */
     public <T> CompletionStage<T> locally(StoreTask<T> task, T empty) {
-        StoreRecordSequenceHead head = head();
+        LatestStoreWritePosition head = head();
         return head == null
                 ? CompletableFuture.completedFuture(empty)
                 : worker.submit(head.history(), head.sequence(), task);
@@ -173,9 +174,9 @@ public final class ReplicatedStore implements Store, AutoCloseable {
      * Returns the position of the last store operation that this node has applied from the Raft log, or null if the
      * cluster has never stored anything.
      */
-    public @Nullable StoreRecordSequenceHead head() {
-        return StoreRecordSequenceHead.of(
-                cluster.tables().get(StoreRecordSequenceHead.TABLE, StoreRecordSequenceHead.KEY));
+    public @Nullable LatestStoreWritePosition head() {
+        return LatestStoreWritePosition.of(
+                cluster.tables().get(LatestStoreWritePosition.TABLE, LatestStoreWritePosition.KEY));
     }
 
     public StoreHealth health() {
@@ -215,7 +216,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
      * complete replica, it fails and changes nothing.
      */
     public CompletionStage<Boolean> rebuild() {
-        StoreRecordSequenceHead head = head();
+        LatestStoreWritePosition head = head();
         return head == null ? CompletableFuture.completedFuture(false) : catchUp.rebuild(head);
     }
 

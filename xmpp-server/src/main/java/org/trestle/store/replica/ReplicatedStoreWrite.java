@@ -8,11 +8,11 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.StateUsage;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
+import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.cluster.api.Tables;
-import org.trestle.store.KeyedPage;
-import org.trestle.store.KeyedRecord;
+import org.trestle.store.KeyValueQueryResult;
+import org.trestle.store.KeyValueRecord;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreException.Reason;
 import org.trestle.store.StoreOperation;
@@ -25,7 +25,7 @@ final class ReplicatedStoreWrite implements StoreWrite {
 
     private final ReplicatedStore store;
     private final List<StoreOperation> operations = new ArrayList<>(2);
-    private final List<KeyedPage> pages = new ArrayList<>();
+    private final List<KeyValueQueryResult> pages = new ArrayList<>();
 
     ReplicatedStoreWrite(ReplicatedStore store) {
         this.store = store;
@@ -38,7 +38,7 @@ final class ReplicatedStoreWrite implements StoreWrite {
     }
 
     @Override
-    public StoreWrite ifUnchanged(KeyedPage page) {
+    public StoreWrite ifUnchanged(KeyValueQueryResult page) {
         pages.add(page);
         return this;
     }
@@ -61,11 +61,11 @@ final class ReplicatedStoreWrite implements StoreWrite {
                 grows = true;
             } else if (operation instanceof StoreOperation.Put put) {
                 grows |= pages.stream().noneMatch(page -> page.owner().equals(put.owner()));
-                versions.put(ConditionalWriteVersions.key(put.owner()), Change.ANY);
+                versions.put(OptimisticLockVersions.key(put.owner()), Change.ANY);
             } else if (operation instanceof StoreOperation.Delete delete) {
-                versions.put(ConditionalWriteVersions.key(delete.owner()), Change.ANY);
+                versions.put(OptimisticLockVersions.key(delete.owner()), Change.ANY);
             } else if (operation instanceof StoreOperation.DeleteOwner delete) {
-                versions.put(ConditionalWriteVersions.key(delete.owner()), Change.ANY);
+                versions.put(OptimisticLockVersions.key(delete.owner()), Change.ANY);
             }
         }
         if (bytes > MAX_BYTES || records.size() > MAX_OPERATIONS) {
@@ -73,20 +73,20 @@ final class ReplicatedStoreWrite implements StoreWrite {
                     Reason.QUOTA,
                     "one write can hold at most " + (MAX_BYTES >> 10) + " KiB and " + MAX_OPERATIONS + " records");
         }
-        for (KeyedPage page : pages) {
+        for (KeyValueQueryResult page : pages) {
             grows |= checkQuota(page);
             // Two pages may depend on the same version row but have been read at different versions. Make the write
             // conditional on the older version. The commit then fails, which is correct because the older page is
             // stale.
             versions.merge(
-                    ConditionalWriteVersions.key(page.owner()),
+                    OptimisticLockVersions.key(page.owner()),
                     page.version(),
                     (a, b) -> a == Change.ANY ? b : Math.min(a, b));
         }
         if (grows && !store.admits()) {
             throw store.refused(Reason.FULL, "the server's storage is full");
         }
-        versions.forEach((key, expected) -> change.put(StoreRecordSequenceHead.TABLE, key, EMPTY, expected));
+        versions.forEach((key, expected) -> change.put(LatestStoreWritePosition.TABLE, key, EMPTY, expected));
         long now = store.now();
         records.forEach(record -> change.record(record, now));
     }
@@ -95,18 +95,18 @@ final class ReplicatedStoreWrite implements StoreWrite {
      * Returns whether this write increases the size of the key-value records of the page's owner. Throws
      * {@link StoreException} if the increase would exceed the owner's quota.
      */
-    private boolean checkQuota(KeyedPage page) {
+    private boolean checkQuota(KeyValueQueryResult page) {
         Map<String, Long> costs = new HashMap<>();
-        for (KeyedPage each : pages) {
+        for (KeyValueQueryResult each : pages) {
             if (each.owner().equals(page.owner())) {
                 each.records()
-                        .forEach(record -> costs.put(record.key(), KeyedRecord.cost(record.key(), record.size())));
+                        .forEach(record -> costs.put(record.key(), KeyValueRecord.cost(record.key(), record.size())));
             }
         }
         long before = sum(costs);
         for (StoreOperation operation : operations) {
             if (operation instanceof StoreOperation.Put put && put.owner().equals(page.owner())) {
-                costs.put(put.key(), KeyedRecord.cost(put.key(), put.value().length));
+                costs.put(put.key(), KeyValueRecord.cost(put.key(), put.value().length));
             } else if (operation instanceof StoreOperation.Delete delete
                     && delete.owner().equals(page.owner())) {
                 if (delete.prefix()) {
@@ -121,7 +121,8 @@ final class ReplicatedStoreWrite implements StoreWrite {
         if (growth > 0 && page.ownerBytes() + growth > quota) {
             throw store.refused(
                     Reason.QUOTA,
-                    "the data stored for " + page.owner() + " would take more than " + StateUsage.mebibytes(quota));
+                    "the data stored for " + page.owner() + " would take more than "
+                            + ReplicatedStateMemoryUsage.mebibytes(quota));
         }
         return growth > 0;
     }

@@ -8,8 +8,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.sqlite.OperationBatch;
 import org.trestle.store.sqlite.SequenceGap;
@@ -72,7 +72,7 @@ final class StoreCatchUp {
     }
 
     private void step() {
-        StoreRecordSequenceHead head = worker.received();
+        LatestStoreWritePosition head = worker.received();
         if (closed || !isNeeded()) {
             if (worker.health().isComplete()) {
                 LOG.info("the store of this node is complete");
@@ -102,7 +102,7 @@ final class StoreCatchUp {
      * Copies one batch of missed operations from another node. Completes with false if none are missing, so that only
      * local background work remains.
      */
-    private CompletionStage<Boolean> copyBatch(StoreRecordSequenceHead head) {
+    private CompletionStage<Boolean> copyBatch(LatestStoreWritePosition head) {
         return worker.submit(
                         head.history(),
                         0,
@@ -133,7 +133,7 @@ final class StoreCatchUp {
      * Discards this node's replica so that it is copied again from the other nodes. Fails, and discards nothing, if no
      * other node has a complete replica.
      */
-    CompletionStage<Boolean> rebuild(StoreRecordSequenceHead head) {
+    CompletionStage<Boolean> rebuild(LatestStoreWritePosition head) {
         CompletionStage<Boolean> found = CompletableFuture.completedFuture(false);
         for (NodeId peer : rpc.peers()) {
             found = found.thenCombine(

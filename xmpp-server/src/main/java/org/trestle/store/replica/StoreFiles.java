@@ -13,13 +13,13 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.store.sqlite.SqliteEngine;
 
 /**
  * The directory that holds the store's SQLite files. Each cluster has its own sequence of store operations, identified
- * by a {@linkplain StoreRecordSequenceHead#history history ID}, and each file is named after that ID. A node that joins
+ * by a {@linkplain LatestStoreWritePosition#history history ID}, and each file is named after that ID. A node that joins
  * another cluster therefore starts a new file, and finds its previous file again if the join is rolled back.
  */
 final class StoreFiles {
@@ -43,7 +43,7 @@ final class StoreFiles {
         this.directory = directory;
     }
 
-    SqliteEngine open(StoreRecordSequenceHead head) throws IOException, SQLException {
+    SqliteEngine open(LatestStoreWritePosition head) throws IOException, SQLException {
         if (directory == null) {
             return SqliteEngine.open(null, head.seed());
         }
@@ -77,7 +77,7 @@ final class StoreFiles {
      * @param current the position in the old cluster's sequence of operations
      * @param next the position in the new sequence that this node starts
      */
-    void noteFork(StoreRecordSequenceHead current, StoreRecordSequenceHead next) throws IOException {
+    void noteFork(LatestStoreWritePosition current, LatestStoreWritePosition next) throws IOException {
         if (directory != null) {
             create(directory);
             String fields = current.history() + " " + current.sequence() + " " + next.sequence() + "\n";

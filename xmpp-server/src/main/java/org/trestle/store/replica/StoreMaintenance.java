@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.StoreWrite;
@@ -35,9 +35,9 @@ final class StoreMaintenance {
     private final ReplicatedStore store;
     private final Cluster cluster;
     private final StoreWorker worker;
-    private final StoreAdmission admission;
+    private final StoreDiskSpaceGuard admission;
     private final Timers timers;
-    private final TaskMonitor monitor;
+    private final BackgroundTaskHealth monitor;
     private volatile long runs;
     private volatile boolean backlog;
     private volatile boolean expiryDue;
@@ -47,9 +47,9 @@ final class StoreMaintenance {
             ReplicatedStore store,
             Cluster cluster,
             StoreWorker worker,
-            StoreAdmission admission,
+            StoreDiskSpaceGuard admission,
             Timers timers,
-            TaskMonitor monitor) {
+            BackgroundTaskHealth monitor) {
         this.store = store;
         this.cluster = cluster;
         this.worker = worker;
@@ -73,7 +73,7 @@ final class StoreMaintenance {
         if (closed) {
             return;
         }
-        StoreRecordSequenceHead head = worker.received();
+        LatestStoreWritePosition head = worker.received();
         if (head == null) {
             worker.checkDisk();
         }
@@ -102,7 +102,7 @@ final class StoreMaintenance {
      * Enforces the retention period and the archive quota. Completes with true if records were deleted, in which case
      * more may be due.
      */
-    private CompletionStage<Boolean> expire(StoreRecordSequenceHead head) {
+    private CompletionStage<Boolean> expire(LatestStoreWritePosition head) {
         if (!worker.health().isComplete()) {
             return CompletableFuture.completedFuture(false);
         }

@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
-import org.trestle.store.KeyQuery;
-import org.trestle.store.KeyedPage;
+import org.trestle.store.KeyValueQuery;
+import org.trestle.store.KeyValueQueryResult;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreException.Reason;
 import org.trestle.store.codec.QueryCodec;
@@ -61,7 +61,7 @@ final class StoreRpc {
         serve(
                 READ,
                 in -> {
-                    KeyQuery query = QueryCodec.readKeyQuery(in);
+                    KeyValueQuery query = QueryCodec.readKeyQuery(in);
                     return copy -> copy.completeEngine().read(query);
                 },
                 QueryCodec::writeKeyedPage);
@@ -125,7 +125,7 @@ final class StoreRpc {
         return FailureCauses.cause(failure) instanceof StoreException known && known.reason() == Reason.NOT_FOUND;
     }
 
-    CompletionStage<ArchivePage> query(StoreRecordSequenceHead head, ArchiveQuery query) {
+    CompletionStage<ArchivePage> query(LatestStoreWritePosition head, ArchiveQuery query) {
         return askAny(
                 QUERY,
                 head.history(),
@@ -134,7 +134,7 @@ final class StoreRpc {
                 QueryCodec::readArchivePage);
     }
 
-    CompletionStage<KeyedPage> read(StoreRecordSequenceHead head, KeyQuery query) {
+    CompletionStage<KeyValueQueryResult> read(LatestStoreWritePosition head, KeyValueQuery query) {
         return askAny(
                 READ,
                 head.history(),
@@ -156,7 +156,7 @@ final class StoreRpc {
                 StoreRpc::readBatch);
     }
 
-    CompletionStage<StoreHealth> health(NodeId node, @Nullable StoreRecordSequenceHead head) {
+    CompletionStage<StoreHealth> health(NodeId node, @Nullable LatestStoreWritePosition head) {
         StoreEncoder request = new StoreEncoder(32).flag(head != null);
         if (head != null) {
             request.number(head.history()).number(head.sequence());

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.FailureCauses;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.codec.OperationCodec;
@@ -88,7 +88,7 @@ final class StoreWorker {
     private boolean closed;
 
     private volatile long queuedBytes;
-    private volatile @Nullable StoreRecordSequenceHead received;
+    private volatile @Nullable LatestStoreWritePosition received;
     private volatile boolean failed;
 
     /**
@@ -153,7 +153,7 @@ final class StoreWorker {
     }
 
     @Nullable
-    StoreRecordSequenceHead received() {
+    LatestStoreWritePosition received() {
         return received;
     }
 
@@ -170,10 +170,10 @@ final class StoreWorker {
      * full, the call normally blocks. If the queue is full and the store has failed, it drops the operations instead,
      * because blocking would stall the whole node. Dropped operations are later fetched from another node.
      */
-    void receive(@Nullable StoreRecordSequenceHead head, List<byte[]> records) {
+    void receive(@Nullable LatestStoreWritePosition head, List<byte[]> records) {
         lock.lock();
         try {
-            StoreRecordSequenceHead before = received;
+            LatestStoreWritePosition before = received;
             if (head == null || before == null || before.history() != head.history()) {
                 // The node has switched to another Raft log, for example by joining another cluster, so discard the
                 // operations queued from the old log. If the node switches back, the old log is replayed and delivers
@@ -266,7 +266,7 @@ final class StoreWorker {
         List<SequencedOperation> batch = List.of();
         List<QueuedTask<?>> ready = new ArrayList<>();
         List<QueuedTask<?>> late = new ArrayList<>();
-        StoreRecordSequenceHead head;
+        LatestStoreWritePosition head;
         boolean stop;
         lock.lock();
         try {
@@ -317,7 +317,7 @@ final class StoreWorker {
     }
 
     private void selectTasks(
-            @Nullable StoreRecordSequenceHead head, List<QueuedTask<?>> ready, List<QueuedTask<?>> late) {
+            @Nullable LatestStoreWritePosition head, List<QueuedTask<?>> ready, List<QueuedTask<?>> late) {
         long now = System.nanoTime();
         Iterator<QueuedTask<?>> queued = tasks.iterator();
         while (queued.hasNext() && ready.size() < TASKS_PER_ROUND) {

@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 
 /** The table of archives with their sizes. Recently used rows are cached, and their counters are written back lazily. */
 final class ArchiveCatalog {
@@ -17,7 +17,7 @@ final class ArchiveCatalog {
     /** One archive's row in the table of archives: its name, its number of records and its size. */
     static final class Counters {
         final long id;
-        final ArchiveName name;
+        final ArchiveIdentifier name;
         long records;
         long bytes;
         long lastSequence;
@@ -25,7 +25,7 @@ final class ArchiveCatalog {
 
         private Counters(ResultSet row) throws SQLException {
             id = row.getLong(1);
-            name = new ArchiveName(row.getString(2), row.getString(3));
+            name = new ArchiveIdentifier(row.getString(2), row.getString(3));
             records = row.getLong(4);
             bytes = row.getLong(5);
             lastSequence = row.getLong(6);
@@ -39,14 +39,14 @@ final class ArchiveCatalog {
     }
 
     private final SqliteDatabase database;
-    private final Map<ArchiveName, Counters> cache = new LinkedHashMap<>(64, 0.75f, true);
+    private final Map<ArchiveIdentifier, Counters> cache = new LinkedHashMap<>(64, 0.75f, true);
 
     ArchiveCatalog(SqliteDatabase database) {
         this.database = database;
     }
 
     @Nullable
-    Counters find(ArchiveName name) throws SQLException {
+    Counters find(ArchiveIdentifier name) throws SQLException {
         Counters archive = cache.get(name);
         if (archive == null) {
             archive = database.first(
@@ -59,7 +59,7 @@ final class ArchiveCatalog {
         return archive;
     }
 
-    Counters findOrCreate(ArchiveName name) throws SQLException {
+    Counters findOrCreate(ArchiveIdentifier name) throws SQLException {
         Counters archive = find(name);
         if (archive == null) {
             database.update("INSERT INTO archives VALUES (NULL, ?, ?, 0, 0, 0, 0)", name.owner(), name.name());
@@ -71,17 +71,17 @@ final class ArchiveCatalog {
         return archive;
     }
 
-    List<ArchiveName> namesOf(String owner) throws SQLException {
+    List<ArchiveIdentifier> namesOf(String owner) throws SQLException {
         return database.list(
                 "SELECT name FROM archives WHERE detached = 0 AND owner = ?",
-                row -> new ArchiveName(owner, row.getString(1)),
+                row -> new ArchiveIdentifier(owner, row.getString(1)),
                 owner);
     }
 
-    List<ArchiveName> namesAfter(ArchiveName after, int max) throws SQLException {
+    List<ArchiveIdentifier> namesAfter(ArchiveIdentifier after, int max) throws SQLException {
         return database.list(
                 "SELECT owner, name FROM archives WHERE detached = 0 AND (owner, name) > (?, ?) ORDER BY owner, name LIMIT ?",
-                row -> new ArchiveName(row.getString(1), row.getString(2)),
+                row -> new ArchiveIdentifier(row.getString(1), row.getString(2)),
                 after.owner(),
                 after.name(),
                 max);

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.store.ArchiveEntry;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.RecordPosition;
@@ -113,7 +113,7 @@ final class ArchiveWriter {
      * Removes an archive's records up to and including a position. If that deletes the whole archive, it is only marked
      * as deleted here and is purged in the background.
      */
-    void trim(ArchiveName name, RecordPosition through, long by) throws SQLException {
+    void trim(ArchiveIdentifier name, RecordPosition through, long by) throws SQLException {
         Counters archive = catalog.find(name);
         if (archive == null) {
             return;
@@ -217,7 +217,7 @@ final class ArchiveWriter {
     }
 
     /** Returns the archive with this name if it contains the record at {@code position}, and otherwise null. */
-    private @Nullable Counters listing(ArchiveName name, RecordPosition position) throws SQLException {
+    private @Nullable Counters listing(ArchiveIdentifier name, RecordPosition position) throws SQLException {
         Counters archive = catalog.find(name);
         return archive != null
                         && database.number(
@@ -256,8 +256,8 @@ final class ArchiveWriter {
 
     private StoreOperation load(RecordPosition position) throws SQLException {
         SequencedOperation stored = database.first(
-                "SELECT " + OperationRows.COLUMNS + " FROM records WHERE sequence = ?",
-                OperationRows::verified,
+                "SELECT " + StoreOperationRowReader.COLUMNS + " FROM records WHERE sequence = ?",
+                StoreOperationRowReader::verified,
                 position.sequence());
         if (stored == null) {
             throw new StoreDamageException("record " + position.sequence() + " is missing");

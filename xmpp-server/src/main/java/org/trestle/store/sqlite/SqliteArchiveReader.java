@@ -9,7 +9,7 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.trestle.store.ArchiveEntry;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
@@ -164,7 +164,7 @@ final class SqliteArchiveReader {
                 complete = false;
                 return false;
             }
-            ArchiveRecord record = record(archive.name, OperationRows.verified(row));
+            ArchiveRecord record = record(archive.name, StoreOperationRowReader.verified(row));
             bytes += record.payload().length;
             return records.add(record);
         }
@@ -192,7 +192,7 @@ final class SqliteArchiveReader {
         }
     }
 
-    private ArchiveRecord record(ArchiveName archive, SequencedOperation stored) throws SQLException {
+    private ArchiveRecord record(ArchiveIdentifier archive, SequencedOperation stored) throws SQLException {
         StoreOperation operation = stored.decode();
         if (operation instanceof StoreOperation.Import imported
                 && imported.entry().archive().equals(archive)) {

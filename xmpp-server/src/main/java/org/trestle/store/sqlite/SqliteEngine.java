@@ -6,11 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
-import org.trestle.store.KeyQuery;
-import org.trestle.store.KeyedPage;
+import org.trestle.store.KeyValueQuery;
+import org.trestle.store.KeyValueQueryResult;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.codec.RecordIds;
@@ -34,14 +34,14 @@ public final class SqliteEngine implements AutoCloseable {
 
     private static final String SCAN =
             "SELECT %1$s FROM records %2$s UNION ALL SELECT %1$s FROM keyed %2$s UNION ALL SELECT %1$s FROM deletions %2$s ORDER BY 1"
-                    .formatted(OperationRows.COLUMNS, "WHERE sequence > ?1 AND sequence <= ?2");
+                    .formatted(StoreOperationRowReader.COLUMNS, "WHERE sequence > ?1 AND sequence <= ?2");
 
     private final SqliteDatabase database;
     private final ReplicaProgress progress;
     private final ArchiveCatalog catalog;
     private final SqliteArchiveReader reader;
     private final ArchiveWriter writer;
-    private final KeyedTable keyed;
+    private final KeyValueTable keyed;
     private boolean changed;
     private boolean deleted;
     private long freePages;
@@ -54,7 +54,7 @@ public final class SqliteEngine implements AutoCloseable {
         catalog = new ArchiveCatalog(database);
         reader = new SqliteArchiveReader(database, catalog, new RecordIds(seed));
         writer = new ArchiveWriter(database, catalog, reader);
-        keyed = new KeyedTable(database);
+        keyed = new KeyValueTable(database);
         measure();
     }
 
@@ -213,7 +213,7 @@ public final class SqliteEngine implements AutoCloseable {
             keyed.delete(delete.owner(), delete.key(), delete.prefix(), by);
         } else if (operation instanceof StoreOperation.DeleteOwner delete) {
             keyed.delete(delete.owner(), "", true, by);
-            for (ArchiveName archive : catalog.namesOf(delete.owner())) {
+            for (ArchiveIdentifier archive : catalog.namesOf(delete.owner())) {
                 writer.trim(archive, new RecordPosition(Long.MAX_VALUE, 0), by);
             }
         }
@@ -236,7 +236,7 @@ public final class SqliteEngine implements AutoCloseable {
         database.visit(
                 SCAN,
                 row -> {
-                    SequencedOperation operation = OperationRows.verified(row);
+                    SequencedOperation operation = StoreOperationRowReader.verified(row);
                     operations.add(operation);
                     bytes[0] += operation.body().length;
                     return bytes[0] < maxBytes;
@@ -258,12 +258,12 @@ public final class SqliteEngine implements AutoCloseable {
      * Reads one page of key-value records. The page's version is always 0; the caller supplies the real version from
      * the replicated tables.
      */
-    public KeyedPage read(KeyQuery query) throws SQLException {
+    public KeyValueQueryResult read(KeyValueQuery query) throws SQLException {
         return keyed.read(query);
     }
 
     /** Returns the names of the archives after the given one, ordered by owner and name. */
-    public List<ArchiveName> archivesAfter(ArchiveName after, int max) throws SQLException {
+    public List<ArchiveIdentifier> archivesAfter(ArchiveIdentifier after, int max) throws SQLException {
         return catalog.namesAfter(after, max);
     }
 
@@ -276,15 +276,16 @@ public final class SqliteEngine implements AutoCloseable {
      * Returns the amount of data of one owner, or of all owners if {@code owner} is null. The latter scans the tables
      * of archives and owners.
      */
-    public StoreTotals totals(@Nullable String owner) throws SQLException {
+    public StorageUsageTotals totals(@Nullable String owner) throws SQLException {
         catalog.save();
         String filter = owner == null ? "?1 = ''" : "owner = ?1";
-        StoreTotals totals = database.first(
+        StorageUsageTotals totals = database.first(
                 "SELECT * FROM (SELECT count(*), sum(records), sum(bytes) FROM archives WHERE detached = 0 AND "
                         + filter + "), (SELECT sum(records), sum(bytes) FROM owners WHERE " + filter + ")",
-                row -> new StoreTotals(row.getLong(1), row.getLong(2), row.getLong(3), row.getLong(4), row.getLong(5)),
+                row -> new StorageUsageTotals(
+                        row.getLong(1), row.getLong(2), row.getLong(3), row.getLong(4), row.getLong(5)),
                 owner == null ? "" : owner);
-        return totals == null ? StoreTotals.NONE : totals;
+        return totals == null ? StorageUsageTotals.NONE : totals;
     }
 
     /**
@@ -387,9 +388,9 @@ public final class SqliteEngine implements AutoCloseable {
     public void backgroundStep() throws SQLException {
         if (needsRedo()) {
             List<SequencedOperation> deletions = database.list(
-                    "SELECT " + OperationRows.COLUMNS + " FROM deletions WHERE sequence > ? ORDER BY sequence LIMIT "
-                            + REDO_BATCH,
-                    OperationRows::verified,
+                    "SELECT " + StoreOperationRowReader.COLUMNS
+                            + " FROM deletions WHERE sequence > ? ORDER BY sequence LIMIT " + REDO_BATCH,
+                    StoreOperationRowReader::verified,
                     progress.redoAfter);
             for (SequencedOperation deletion : deletions) {
                 delete(deletion.decode(), deletion.sequence());

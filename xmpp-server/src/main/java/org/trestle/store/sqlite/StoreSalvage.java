@@ -72,8 +72,9 @@ final class StoreSalvage {
     private static @Nullable SequencedOperation next(SqliteDatabase database, String table, long after)
             throws SQLException {
         return database.first(
-                "SELECT " + OperationRows.COLUMNS + " FROM " + table + " WHERE sequence > ? ORDER BY sequence LIMIT 1",
-                OperationRows::verified,
+                "SELECT " + StoreOperationRowReader.COLUMNS + " FROM " + table
+                        + " WHERE sequence > ? ORDER BY sequence LIMIT 1",
+                StoreOperationRowReader::verified,
                 after);
     }
 }

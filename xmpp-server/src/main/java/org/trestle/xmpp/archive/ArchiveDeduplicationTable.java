@@ -2,7 +2,7 @@ package org.trestle.xmpp.archive;
 
 import java.nio.ByteBuffer;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.jid.Jid;
 
@@ -54,7 +54,7 @@ public final class ArchiveDeduplicationTable {
      *
      * @param oldIndex a Raft log index so old that no remote server will resend a message that was committed before it
      */
-    public static boolean isObsolete(Row row, Directory directory, long oldIndex) {
+    public static boolean isObsolete(Row row, ClusterSessionDirectory directory, long oldIndex) {
         String key = row.key();
         if (key.startsWith(STREAM_PREFIX)) {
             return row.version() <= oldIndex;

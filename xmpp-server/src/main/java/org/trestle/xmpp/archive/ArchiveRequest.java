@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
@@ -57,7 +57,7 @@ public record ArchiveRequest(ArchiveQuery query, @Nullable String queryId, boole
     private static final Instant LATEST = Instant.ofEpochMilli(Long.MAX_VALUE / 2);
 
     /** Parses a {@code query} element. */
-    public static ArchiveRequest parse(Element request, ArchiveName archive) throws StanzaErrorException {
+    public static ArchiveRequest parse(Element request, ArchiveIdentifier archive) throws StanzaErrorException {
         if (request.attribute("node") != null) {
             throw new StanzaErrorException(Condition.ITEM_NOT_FOUND, "this archive has no nodes");
         }

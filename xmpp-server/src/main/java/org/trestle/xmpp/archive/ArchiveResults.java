@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.FailureCauses;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
@@ -111,7 +111,7 @@ public final class ArchiveResults {
     }
 
     /** Reads the {@code metadata} element, which names the oldest and the newest message of an archive. */
-    public static CompletionStage<Element> metadata(Store store, ArchiveName archive) {
+    public static CompletionStage<Element> metadata(Store store, ArchiveIdentifier archive) {
         return store.query(ArchiveQuery.of(archive).max(1).build())
                 .thenCombine(
                         store.query(

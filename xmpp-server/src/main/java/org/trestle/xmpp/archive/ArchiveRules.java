@@ -2,8 +2,8 @@ package org.trestle.xmpp.archive;
 
 import java.util.List;
 import java.util.Set;
-import org.trestle.xmpp.stanza.CallSignals;
 import org.trestle.xmpp.stanza.ElementFilter;
+import org.trestle.xmpp.stanza.JingleMessageDetector;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.xml.Element;
@@ -59,7 +59,7 @@ public final class ArchiveRules {
             case HINTS -> child.name().equals("store");
             case "urn:xmpp:receipts" -> child.name().equals("received");
             case "urn:xmpp:chat-markers:0" -> !child.name().equals("markable");
-            default -> CONTENT.contains(child.namespace()) || CallSignals.isNamespace(child.namespace());
+            default -> CONTENT.contains(child.namespace()) || JingleMessageDetector.isNamespace(child.namespace());
         };
     }
 }

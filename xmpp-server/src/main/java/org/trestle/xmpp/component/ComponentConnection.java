@@ -11,8 +11,8 @@ import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stream.StanzaWrittenListener;
 import org.trestle.xmpp.stream.StreamError;
-import org.trestle.xmpp.stream.WriteListener;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.xml.Element;
 
@@ -20,16 +20,16 @@ import org.trestle.xmpp.xml.Element;
  * One connection of a component. Both the active connection and standby connections may send. Stanzas must be from the
  * component's own domain, and those without a {@code to} address are for the server.
  */
-final class ComponentConnection extends Endpoint implements WriteListener {
+final class ComponentConnection extends Endpoint implements StanzaWrittenListener {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
     private final String name;
     private final DomainJid domain;
     private final DomainJid server;
     private final Components components;
-    private final UnwrittenStanzas unwritten = new UnwrittenStanzas(memory());
+    private final PendingSocketWriteQueue unwritten = new PendingSocketWriteQueue(memory());
     private final DuplicateFilter duplicateFilter = new DuplicateFilter(true);
-    private final ComponentStanzaSequence sequence;
+    private final ComponentStanzaAckCounter sequence;
     private int pings;
 
     /**
@@ -54,7 +54,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
         this.domain = domain;
         this.server = server;
         this.components = components;
-        this.sequence = new ComponentStanzaSequence(this, context().replication());
+        this.sequence = new ComponentStanzaAckCounter(this, context().replication());
         stream.watch(this);
     }
 
@@ -95,7 +95,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
         if (addressed instanceof Iq iq
                 && iq.isRequest()
                 && server.equals(iq.to())
-                && ComponentStanzaSequence.NAMESPACE.equals(iq.content().firstNamespace())) {
+                && ComponentStanzaAckCounter.NAMESPACE.equals(iq.content().firstNamespace())) {
             sequence.handleRequest(iq);
         } else {
             sequence.next();

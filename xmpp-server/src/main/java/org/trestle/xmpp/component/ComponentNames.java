@@ -6,7 +6,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.xmpp.policy.LocalDomains;
 
 /** Maps domains to call bridges: {@code cb1} connects as {@code cb1.<a local domain>}. Thread-safe. */
@@ -26,7 +26,7 @@ public record ComponentNames(CallBridges callBridges, LocalDomains domains) {
     }
 
     /** Returns the component domains that are connected to any node, in a stable order. */
-    public List<String> connected(Directory directory) {
+    public List<String> connected(ClusterSessionDirectory directory) {
         List<String> connected = new ArrayList<>();
         for (String domain : new TreeSet<>(domains.all())) {
             for (CallBridge bridge : callBridges.list()) {

@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.callbridge.HandshakeResult;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -44,8 +44,8 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private final PendingUnbinds unbinds;
     private final EndpointContext context;
     private final ComponentDelivery delivery;
-    private final Subscription directorySubscription;
-    private final Subscription revocationSubscription;
+    private final ListenerRegistration directorySubscription;
+    private final ListenerRegistration revocationSubscription;
     private final SecureRandom random = new SecureRandom();
     private final AtomicInteger count = new AtomicInteger();
     private volatile boolean open = true;
@@ -63,9 +63,9 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         this.unbinds = unbinds;
         this.context = context;
         this.delivery = delivery;
-        this.directorySubscription = cluster.directory().listen(new Directory.Listener() {
+        this.directorySubscription = cluster.directory().listen(new ClusterSessionDirectory.Listener() {
             @Override
-            public void detached(ComponentConnectionEntry attachment, Directory.Cause cause) {
+            public void detached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
                 onDetached(attachment, cause);
             }
         });
@@ -192,9 +192,9 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                         .thenRun(connection::removedFromDirectory));
     }
 
-    private void onDetached(ComponentConnectionEntry attachment, Directory.Cause cause) {
+    private void onDetached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
         Endpoint endpoint = endpoints.get(attachment.connection());
-        if (endpoint != null && cause != Directory.Cause.CLOSED) {
+        if (endpoint != null && cause != ClusterSessionDirectory.Cause.CLOSED) {
             endpoint.close(StreamError.of(
                     StreamError.Condition.SYSTEM_SHUTDOWN, "the cluster declared this node lost; connect again"));
         }

@@ -5,7 +5,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.xmpp.endpoint.order.QueuedDeliveries;
+import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stanza.Stanza;
@@ -29,7 +29,7 @@ public final class CongestionTracker {
     private final Endpoint endpoint;
     private final EndpointContext context;
     private final AtomicLong inFlightBytes = new AtomicLong();
-    private final QueuedDeliveries queued = new QueuedDeliveries();
+    private final RecipientDeliverySequencer queued = new RecipientDeliverySequencer();
     private final Set<StanzaSource> pausedSources = new LinkedHashSet<>(4);
     private boolean slow;
     private long slowSinceNanos;
@@ -81,7 +81,7 @@ public final class CongestionTracker {
     /**
      * Returns the object that preserves the order of the deliveries queued for this endpoint's event loop. Thread-safe.
      */
-    public QueuedDeliveries queued() {
+    public RecipientDeliverySequencer queued() {
         return queued;
     }
 

@@ -10,7 +10,7 @@ import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.PeerPriorities;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
@@ -68,10 +68,10 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     private final CongestionTracker congestion;
     private final Backpressure backpressure;
     private final KeepAlive keepAlive;
-    private final EndpointMemory memory;
-    private final QueueAdmission admission;
+    private final EndpointMemoryAccounting memory;
+    private final OutboundQueueLimiter admission;
     private final Outbox outbox;
-    private final PendingRequests pending;
+    private final InFlightCommitLimiter pending;
     private volatile XmppStream stream;
 
     private volatile State state = State.OPEN;
@@ -84,10 +84,10 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         this.since = context.timers().now().toEpochMilli();
         this.congestion = new CongestionTracker(this, context);
         this.backpressure = new Backpressure(this, context);
-        this.memory = new EndpointMemory(this, loop, context.memory());
-        this.admission = new QueueAdmission(this, memory, congestion, context);
+        this.memory = new EndpointMemoryAccounting(this, loop, context.memory());
+        this.admission = new OutboundQueueLimiter(this, memory, congestion, context);
         this.outbox = new Outbox(this, admission, congestion, context);
-        this.pending = new PendingRequests(this, context.memory().routing());
+        this.pending = new InFlightCommitLimiter(this, context.memory().routing());
         this.keepAlive = new KeepAlive(context.limits(), context.nanos());
         this.stream = stream;
     }
@@ -103,7 +103,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     /** Returns the full JID of a session, or the domain of a component. */
     public abstract Jid address();
 
-    /** Returns the priority that {@link PeerPriorities} gave this endpoint when it was created on this node. */
+    /** Returns the priority that {@link JidPriorityClassifier} gave this endpoint when it was created on this node. */
     @Override
     public final Priority priority() {
         return priority;
@@ -261,11 +261,11 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     // The methods below account for the endpoint's memory.
 
     /** Returns the accounting of this endpoint's memory. */
-    public final EndpointMemory memory() {
+    public final EndpointMemoryAccounting memory() {
         return memory;
     }
 
-    public final QueueAdmission admission() {
+    public final OutboundQueueLimiter admission() {
         return admission;
     }
 

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.endpoint;
 
 import org.trestle.cluster.time.Timers;
-import org.trestle.xmpp.policy.PeerPriorities;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.LoginListener;
 
@@ -13,8 +13,8 @@ public record EndpointContext(
         SessionMeters meters,
         LoginListener logins,
         NodeReplicationStatus replication,
-        PeerPriorities priorities,
-        SessionMemory memory) {
+        JidPriorityClassifier priorities,
+        SessionMemoryBudgets memory) {
 
     /** Returns the monotonic time, for intervals. */
     public long nanos() {

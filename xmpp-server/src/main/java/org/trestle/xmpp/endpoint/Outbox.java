@@ -21,12 +21,12 @@ final class Outbox {
     private static final int SMALL_DEPARTURE_BYTES = 4096;
 
     private final Endpoint endpoint;
-    private final QueueAdmission admission;
+    private final OutboundQueueLimiter admission;
     private final CongestionTracker congestion;
     private final EndpointContext context;
     private @Nullable CsiQueue queue;
 
-    Outbox(Endpoint endpoint, QueueAdmission admission, CongestionTracker congestion, EndpointContext context) {
+    Outbox(Endpoint endpoint, OutboundQueueLimiter admission, CongestionTracker congestion, EndpointContext context) {
         this.endpoint = endpoint;
         this.admission = admission;
         this.congestion = congestion;
@@ -46,7 +46,7 @@ final class Outbox {
         if (!endpoint.isOpen()) {
             return Delivery.CLOSED;
         }
-        boolean refusable = sender != null && QueueAdmission.isRefusable(stanza, sender);
+        boolean refusable = sender != null && OutboundQueueLimiter.isRefusable(stanza, sender);
         if (sender != null && refusable && !admission.admits(stanza, sender)) {
             context.meters().queueFull();
             return Delivery.REFUSED;

@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
-import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.stream.StreamError;
 
@@ -89,9 +89,9 @@ final class SessionShedder {
         long bytes;
     }
 
-    private final Budget budget;
+    private final ResourceBudget budget;
     private final Endpoints endpoints;
-    private final ToLongFunction<EndpointMemory> weight;
+    private final ToLongFunction<EndpointMemoryAccounting> weight;
     private final Consumer<Endpoint> action;
     private final long firstThreshold;
     private final AtomicBoolean running = new AtomicBoolean();
@@ -104,12 +104,15 @@ final class SessionShedder {
      * @param action frees an endpoint's memory; called on the event loop of the endpoint
      */
     SessionShedder(
-            Budget budget, Endpoints endpoints, ToLongFunction<EndpointMemory> weight, Consumer<Endpoint> action) {
+            ResourceBudget budget,
+            Endpoints endpoints,
+            ToLongFunction<EndpointMemoryAccounting> weight,
+            Consumer<Endpoint> action) {
         this.budget = budget;
         this.endpoints = endpoints;
         this.weight = weight;
         this.action = action;
-        this.firstThreshold = SessionMemory.percent(budget, Rank.DETACHED_ANONYMOUS.start);
+        this.firstThreshold = SessionMemoryBudgets.percent(budget, Rank.DETACHED_ANONYMOUS.start);
         this.threshold = firstThreshold;
     }
 
@@ -168,7 +171,7 @@ final class SessionShedder {
         long used = budget.used();
         List<Endpoint> victims = used > firstThreshold ? victims(used) : List.of();
         if (victims.isEmpty()) {
-            threshold = Math.max(firstThreshold, used + SessionMemory.percent(budget, RESCAN_PERCENT));
+            threshold = Math.max(firstThreshold, used + SessionMemoryBudgets.percent(budget, RESCAN_PERCENT));
             running.set(false);
             return;
         }
@@ -204,13 +207,15 @@ final class SessionShedder {
         // exceeded. The next pass measures how much memory was freed before it considers further ranks.
         for (Map.Entry<Rank, Map<Object, Owner>> entry : ranks.entrySet()) {
             Rank rank = entry.getKey();
-            long excess = used - SessionMemory.percent(budget, rank.target);
+            long excess = used - SessionMemoryBudgets.percent(budget, rank.target);
             if (rank.compareTo(Rank.STALLED_ACCOUNT) < 0 && rank != Rank.LARGE_SLEEPING && used <= budget.limit()) {
-                excess = Math.min(excess, anonymous - SessionMemory.percent(budget, TOLERATED_ANONYMOUS_PERCENT));
+                excess =
+                        Math.min(excess, anonymous - SessionMemoryBudgets.percent(budget, TOLERATED_ANONYMOUS_PERCENT));
             }
-            if (used > SessionMemory.percent(budget, rank.start) && excess > 0) {
+            if (used > SessionMemoryBudgets.percent(budget, rank.start) && excess > 0) {
                 return largest(
-                        entry.getValue().values(), Math.min(excess, SessionMemory.percent(budget, BATCH_PERCENT)));
+                        entry.getValue().values(),
+                        Math.min(excess, SessionMemoryBudgets.percent(budget, BATCH_PERCENT)));
             }
         }
         return List.of();

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.endpoint;
 
 import io.netty.channel.EventLoop;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.stream.BufferUsageListener;
 
 /**
@@ -17,14 +17,14 @@ final class StreamBufferAccounting implements BufferUsageListener {
      */
     private static final int DISCARD_PERCENT = 40;
 
-    private final SessionMemory nodeMemory;
+    private final SessionMemoryBudgets nodeMemory;
     private final EventLoop loop;
     private final Runnable changed;
     private long earlyStanzaBytes;
     private long heap;
     private long direct;
 
-    StreamBufferAccounting(SessionMemory nodeMemory, EventLoop loop, Runnable changed) {
+    StreamBufferAccounting(SessionMemoryBudgets nodeMemory, EventLoop loop, Runnable changed) {
         this.nodeMemory = nodeMemory;
         this.loop = loop;
         this.changed = changed;
@@ -71,7 +71,7 @@ final class StreamBufferAccounting implements BufferUsageListener {
         return (heap > 0 && isScarce(nodeMemory.heap())) || (direct > 0 && isScarce(nodeMemory.output()));
     }
 
-    private static boolean isScarce(Budget budget) {
-        return budget.used() > SessionMemory.percent(budget, DISCARD_PERCENT);
+    private static boolean isScarce(ResourceBudget budget) {
+        return budget.used() > SessionMemoryBudgets.percent(budget, DISCARD_PERCENT);
     }
 }

@@ -6,17 +6,17 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
-import org.trestle.xmpp.route.DomainService;
 import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.InlineBindHandler;
-import org.trestle.xmpp.session.PreSessionStreamHooks;
 import org.trestle.xmpp.session.PresenceRules;
-import org.trestle.xmpp.session.SessionWakeup;
+import org.trestle.xmpp.session.SessionPushWakeupHook;
+import org.trestle.xmpp.session.StreamNegotiationHooks;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
@@ -71,7 +71,7 @@ public interface FeatureContext {
 
     /**
      * Registers a predicate that identifies the accounts of programs that calls depend on, such as the Jitsi focus; see
-     * {@link PreSessionStreamHooks#isInfrastructure}.
+     * {@link StreamNegotiationHooks#isInfrastructure}.
      */
     void markEssential(Predicate<BareJid> accounts);
 
@@ -84,14 +84,14 @@ public interface FeatureContext {
     /** Whether a feature has {@linkplain #reserveDomains reserved} this domain. Thread-safe. */
     boolean isReserved(String domain);
 
-    /** Limits the resumption timeout of these accounts; see {@link PreSessionStreamHooks#needsShortResumption}. */
+    /** Limits the resumption timeout of these accounts; see {@link StreamNegotiationHooks#needsShortResumption}. */
     void useShortResumption(Predicate<BareJid> accounts);
 
     /**
      * Sets the handler that wakes the client of a disconnected, resumable session, for example with a push
      * notification. Only one feature may call this method.
      */
-    void wakeup(SessionWakeup wakeup);
+    void wakeup(SessionPushWakeupHook wakeup);
 
     /** Returns whether a {@linkplain #serve service} of this server handles the domain. Thread-safe. */
     boolean isServiceDomain(String domain);
@@ -107,7 +107,7 @@ public interface FeatureContext {
     void inlineBind(@Nullable String namespace, InlineBindHandler handler);
 
     /** Closes the subscription when the server stops, after its streams have ended. */
-    void untilClosed(Subscription subscription);
+    void untilClosed(ListenerRegistration subscription);
 
     /**
      * Like {@link #untilClosed}, for a subscription that delivers stanzas from the replicated log to sessions. This
@@ -116,7 +116,7 @@ public interface FeatureContext {
      * <p>Clients can move their sessions to other nodes until this node has left the cluster. The new node of a session
      * delivers only the log entries after the move, so this node must keep delivering the earlier entries.
      */
-    void whileSessionsRemain(Subscription subscription);
+    void whileSessionsRemain(ListenerRegistration subscription);
 
     /** Supplies the sorted domains of the components that are connected to any node. */
     Supplier<List<String>> components();
@@ -163,7 +163,7 @@ public interface FeatureContext {
      * Registers a service that handles its own domains. If several services claim a domain, the first one installed
      * gets it.
      */
-    void serve(DomainService service);
+    void serve(ServiceDomainStanzaHandler service);
 
     /** Registers a handler for messages that no resource can receive. Handlers are tried in installation order. */
     void undeliverable(UndeliverableMessageHandler handler);

@@ -13,20 +13,20 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.route.DomainService;
 import org.trestle.xmpp.route.LocalStanzaHandler;
 import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.InlineBindHandler;
-import org.trestle.xmpp.session.PreSessionStreamHooks;
 import org.trestle.xmpp.session.PresenceRules;
-import org.trestle.xmpp.session.SessionWakeup;
+import org.trestle.xmpp.session.SessionPushWakeupHook;
+import org.trestle.xmpp.session.StreamNegotiationHooks;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
@@ -37,7 +37,7 @@ import org.trestle.xmpp.xml.Element;
  * Dispatches each request to the feature that registered for it, and answers all others with
  * {@code service-unavailable} (RFC 6120 8.4). Read-only after construction.
  */
-public final class FeatureDispatcher implements LocalStanzaHandler, PreSessionStreamHooks, FeatureContext {
+public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegotiationHooks, FeatureContext {
 
     private record Nonza(String name, String namespace) {}
 
@@ -53,17 +53,17 @@ public final class FeatureDispatcher implements LocalStanzaHandler, PreSessionSt
     private final Map<Nonza, Consumer<ClientSession>> nonzas = new HashMap<>();
     private final Map<String, Consumer<Iq>> answers = new HashMap<>();
     private final List<UndeliverableMessageHandler> unreceived = new ArrayList<>();
-    private final FeatureDomains services = new FeatureDomains();
+    private final DomainServiceRegistry services = new DomainServiceRegistry();
     private final MessageStorageHooks storedMessages = new MessageStorageHooks();
     private final List<AdHocCommand> commands = new ArrayList<>();
     private Function<BareJid, Element> rosters =
             account -> Element.of("query", "jabber:iq:roster").build();
     private final DiscoRegistry discovery = new DiscoRegistry();
-    private SessionWakeup wakeup = SessionWakeup.NONE;
+    private SessionPushWakeupHook wakeup = SessionPushWakeupHook.NONE;
     private volatile Predicate<String> reserved = domain -> false;
     private final StreamHookRegistry offers = new StreamHookRegistry();
-    private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
-    private final List<Subscription> logDeliveries = new CopyOnWriteArrayList<>();
+    private final List<ListenerRegistration> subscriptions = new CopyOnWriteArrayList<>();
+    private final List<ListenerRegistration> logDeliveries = new CopyOnWriteArrayList<>();
 
     /** Installs the features in order. */
     public FeatureDispatcher(
@@ -124,7 +124,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, PreSessionSt
         if (chosen == null) {
             throw new IllegalStateException("no feature has installed presence rules");
         }
-        return new HookedPresenceRules(chosen, hooks, router, available);
+        return new PresenceRulesHookDecorator(chosen, hooks, router, available);
     }
 
     @Override
@@ -228,11 +228,11 @@ public final class FeatureDispatcher implements LocalStanzaHandler, PreSessionSt
     }
 
     @Override
-    public void wakeup(SessionWakeup installed) {
+    public void wakeup(SessionPushWakeupHook installed) {
         wakeup = installed;
     }
 
-    public SessionWakeup wakeup() {
+    public SessionPushWakeupHook wakeup() {
         return wakeup;
     }
 
@@ -262,12 +262,12 @@ public final class FeatureDispatcher implements LocalStanzaHandler, PreSessionSt
     }
 
     @Override
-    public void untilClosed(Subscription subscription) {
+    public void untilClosed(ListenerRegistration subscription) {
         subscriptions.add(subscription);
     }
 
     @Override
-    public void whileSessionsRemain(Subscription subscription) {
+    public void whileSessionsRemain(ListenerRegistration subscription) {
         logDeliveries.add(subscription);
     }
 
@@ -277,10 +277,10 @@ public final class FeatureDispatcher implements LocalStanzaHandler, PreSessionSt
      */
     public void close(boolean nodeStopping) {
         if (!nodeStopping) {
-            logDeliveries.forEach(Subscription::close);
+            logDeliveries.forEach(ListenerRegistration::close);
             logDeliveries.clear();
         }
-        subscriptions.forEach(Subscription::close);
+        subscriptions.forEach(ListenerRegistration::close);
         subscriptions.clear();
     }
 
@@ -334,7 +334,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, PreSessionSt
     }
 
     @Override
-    public void serve(DomainService other) {
+    public void serve(ServiceDomainStanzaHandler other) {
         services.add(other);
     }
 
@@ -344,7 +344,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, PreSessionSt
     }
 
     @Override
-    public DomainService domains() {
+    public ServiceDomainStanzaHandler domains() {
         return services;
     }
 

@@ -12,8 +12,8 @@ import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
-import org.trestle.xmpp.policy.PeerPriorities;
 import org.trestle.xmpp.policy.SessionLimits;
 
 /**
@@ -34,7 +34,7 @@ public record FeatureServices(
         LocalDomains domains,
         Endpoints endpoints,
         SessionLimits limits,
-        ExternalServices services,
+        ExtDiscoServiceProvider services,
         Timers timers,
         MeterRegistry registry) {
     /**
@@ -53,8 +53,8 @@ public record FeatureServices(
      * Returns a lookup that gives the priority of a JID when memory is scarce. The lookup gives no special priority to
      * the accounts of Jitsi Meet's programs, such as the focus.
      */
-    public PeerPriorities priorities() {
-        return new PeerPriorities(
+    public JidPriorityClassifier priorities() {
+        return new JidPriorityClassifier(
                 accounts, domains, new ComponentNames(callBridges, domains)::isComponent, account -> false);
     }
 }

@@ -36,7 +36,7 @@ public final class MessageStorageHooks {
 
     private final List<Listener> listeners = new ArrayList<>();
     private @Nullable Archives archives;
-    private @Nullable OfflineCopyStore offlineCopies;
+    private @Nullable ArchivedOfflineMessageSink offlineCopies;
 
     MessageStorageHooks() {}
 
@@ -55,12 +55,12 @@ public final class MessageStorageHooks {
         archives = installed;
     }
 
-    public void offlineCopies(OfflineCopyStore installed) {
+    public void offlineCopies(ArchivedOfflineMessageSink installed) {
         offlineCopies = installed;
     }
 
     /** Returns the store for offline copies of archived messages, or null if offline storage is not installed. */
-    public @Nullable OfflineCopyStore offlineCopies() {
+    public @Nullable ArchivedOfflineMessageSink offlineCopies() {
         return offlineCopies;
     }
 
@@ -81,7 +81,7 @@ public final class MessageStorageHooks {
         if (archives == null || !archives.hasArchive(account)) {
             return CompletableFuture.completedFuture(null);
         }
-        OfflineCopyStore copies = offlineCopies;
+        ArchivedOfflineMessageSink copies = offlineCopies;
         return archives.metadata(account).<@Nullable Element>thenApply(metadata -> {
             if (copies != null) {
                 copies.discard(account, (id, time) -> true);

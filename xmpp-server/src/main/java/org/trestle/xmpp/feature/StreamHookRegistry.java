@@ -15,7 +15,7 @@ import org.trestle.xmpp.feature.FeatureContext.Stage;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.session.InlineBindHandler;
-import org.trestle.xmpp.session.PreSessionStreamHooks;
+import org.trestle.xmpp.session.StreamNegotiationHooks;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
@@ -25,7 +25,7 @@ import org.trestle.xmpp.xml.Element;
  * Collects what features contribute to streams: stream features, pre-authentication requests, stanzas sent at login,
  * and the accounts that get special treatment. Read-only after installation.
  */
-final class StreamHookRegistry implements PreSessionStreamHooks {
+final class StreamHookRegistry implements StreamNegotiationHooks {
     private final Map<String, PreAuthIqHandler> preAuthHandlers = new HashMap<>();
     private final Map<Stage, List<Supplier<@Nullable Element>>> advertised = new EnumMap<>(Stage.class);
     private final List<Function<FullJid, List<Stanza>>> welcomes = new ArrayList<>();

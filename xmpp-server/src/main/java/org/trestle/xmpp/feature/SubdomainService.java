@@ -11,7 +11,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.route.DomainService;
+import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
@@ -23,7 +23,7 @@ import org.trestle.xmpp.xml.Element;
  * A service that answers IQ requests at a fixed subdomain of each local domain, such as {@code upload.example.com}.
  * Anyone may send it service discovery requests; all other requests are accepted only from registered local accounts.
  */
-public final class SubdomainService implements DomainService {
+public final class SubdomainService implements ServiceDomainStanzaHandler {
     private static final String ITEMS = "http://jabber.org/protocol/disco#items";
 
     private final FeatureContext context;
@@ -127,7 +127,7 @@ public final class SubdomainService implements DomainService {
         return accounts.exists(account) && !accounts.isTemporary(account);
     }
 
-    /** Converts the failure of a {@link FileServices} operation into the stanza error for the client. */
+    /** Converts the failure of a {@link FileTransferEndpoints} operation into the stanza error for the client. */
     public static StanzaError errorOf(Throwable failure) {
         return FailureCauses.cause(failure) instanceof StanzaErrorException refused
                 ? refused.error()

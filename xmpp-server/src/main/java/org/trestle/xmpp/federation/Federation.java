@@ -27,34 +27,34 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.Endpoints;
-import org.trestle.xmpp.federation.connect.ConnectionContext;
 import org.trestle.xmpp.federation.connect.ConnectionStepResult;
 import org.trestle.xmpp.federation.connect.EstablishedStream;
 import org.trestle.xmpp.federation.connect.OutboundConnector;
+import org.trestle.xmpp.federation.connect.S2sConnectionDependencies;
 import org.trestle.xmpp.federation.link.OutboundLinks;
-import org.trestle.xmpp.federation.link.StandbyChannel;
+import org.trestle.xmpp.federation.link.StandbyNodeFrameSender;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.policy.DomainRule;
 import org.trestle.xmpp.federation.policy.FederationPolicy;
 import org.trestle.xmpp.federation.policy.FederationStore;
 import org.trestle.xmpp.federation.session.FederationMeters;
-import org.trestle.xmpp.federation.session.FederationServices;
-import org.trestle.xmpp.federation.session.HandledCounts;
 import org.trestle.xmpp.federation.session.InboundLimiter;
+import org.trestle.xmpp.federation.session.ReplicatedHandledStanzaCounts;
+import org.trestle.xmpp.federation.session.S2sSessionDependencies;
 import org.trestle.xmpp.federation.session.ServerSession;
 import org.trestle.xmpp.federation.stream.DialbackKeys;
 import org.trestle.xmpp.federation.stream.PeerCertificateVerifier;
 import org.trestle.xmpp.stream.StreamError;
-import org.trestle.xmpp.stream.transport.ChannelMigration;
+import org.trestle.xmpp.stream.transport.ChannelEventLoopMover;
 
 /** A node's server-to-server service. It opens no port and starts no thread while the mode is {@code off}. Thread-safe. */
-public final class Federation implements FederationControl {
+public final class Federation implements FederationAdminOperations {
     private static final Duration TICK = Duration.ofSeconds(1);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
     private static final int CLOSE_POLL_MILLIS = 20;
@@ -82,9 +82,9 @@ public final class Federation implements FederationControl {
 
     private final Host host;
     private final FederationStore store;
-    private final FederationServices services;
+    private final S2sSessionDependencies services;
     private final OutboundLinks links;
-    private final FederationPort port;
+    private final FederationPortListener port;
     private final ExecutorService worker = new ThreadPoolExecutor(
             0,
             1,
@@ -92,7 +92,7 @@ public final class Federation implements FederationControl {
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(MAX_QUEUED_VALIDATIONS),
             new DefaultThreadFactory("trestle-federation-certificates", true));
-    private final List<Subscription> subscriptions = new ArrayList<>();
+    private final List<ListenerRegistration> subscriptions = new ArrayList<>();
     private final List<Meter> meters = new ArrayList<>();
     private volatile FederationPolicy policy;
     private volatile int streams;
@@ -106,9 +106,9 @@ public final class Federation implements FederationControl {
         this.host = host;
         this.store = new FederationStore(cluster.tables());
         this.policy = store.read();
-        StandbyChannel standby = new StandbyChannel(cluster.bus());
-        this.services = new FederationServices(
-                new ConnectionContext(
+        StandbyNodeFrameSender standby = new StandbyNodeFrameSender(cluster.bus());
+        this.services = new S2sSessionDependencies(
+                new S2sConnectionDependencies(
                         loop,
                         () -> policy,
                         host.isLocalDomain(),
@@ -122,12 +122,12 @@ public final class Federation implements FederationControl {
                 host.context(),
                 host.isAccountDomain(),
                 new InboundLimiter(() -> policy, timers.nanos()),
-                new HandledCounts(cluster, loop, standby::replicateCount),
+                new ReplicatedHandledStanzaCounts(cluster, loop, standby::replicateCount),
                 new FederationMeters(host.registry()),
                 new LinkedHashSet<>());
         this.links = new OutboundLinks(services, cluster, standby, host.registry());
-        this.port = new FederationPort(
-                services, settings, links, loops, new TaskMonitor("federation-port", host.registry()));
+        this.port = new FederationPortListener(
+                services, settings, links, loops, new BackgroundTaskHealth("federation-port", host.registry()));
     }
 
     /** Connects federation to the router and starts to follow the settings. */
@@ -225,7 +225,7 @@ public final class Federation implements FederationControl {
     public CompletionStage<Void> adopt(Channel channel, ConnectionPeer peer) {
         CompletionStage<Void> moved = services.loop().inEventLoop()
                 ? CompletableFuture.completedFuture(null)
-                : ChannelMigration.of(channel, services.loop());
+                : ChannelEventLoopMover.of(channel, services.loop());
         return moved.thenRun(() -> port.admit(channel, peer));
     }
 
@@ -292,7 +292,7 @@ public final class Federation implements FederationControl {
         try {
             services.loop().execute(() -> {
                 closing = true;
-                subscriptions.forEach(Subscription::close);
+                subscriptions.forEach(ListenerRegistration::close);
                 updatePort()
                         .whenComplete(
                                 (done, failed) -> finishClosing(System.nanoTime() + CLOSE_TIMEOUT.toNanos(), closed));

@@ -2,9 +2,9 @@ package org.trestle.xmpp.federation;
 
 import java.net.InetSocketAddress;
 import java.util.List;
-import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.xmpp.federation.connect.FederationNetwork;
+import org.trestle.xmpp.federation.connect.RemoteServerDialer;
 import org.trestle.xmpp.federation.stream.FederationTls;
 
 /**
@@ -16,8 +16,8 @@ import org.trestle.xmpp.federation.stream.FederationTls;
 public record FederationSettings(
         List<InetSocketAddress> addresses,
         FederationTls tls,
-        FederationNetwork network,
-        BufferBudgets buffers,
+        RemoteServerDialer network,
+        ConnectionResourceBudgets buffers,
         ProxyProtocol proxies) {
     public FederationSettings {
         addresses = List.copyOf(addresses);

@@ -6,8 +6,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.jid.Jid;
 
@@ -21,7 +21,7 @@ public final class LocalDomains implements Predicate<String>, AutoCloseable {
 
     private final Tables tables;
     private final Supplier<? extends Collection<String>> configured;
-    private final Subscription subscription;
+    private final ListenerRegistration subscription;
     private volatile Set<String> domains = Set.of();
     private volatile Consumer<String> removalListener = domain -> {};
 

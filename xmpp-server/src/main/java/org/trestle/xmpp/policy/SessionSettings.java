@@ -16,17 +16,17 @@ public final class SessionSettings {
     }
 
     public int maxSessions() {
-        Integer set = Setting.MAX_SESSIONS.get(tables);
+        Integer set = ClusterWideSetting.MAX_SESSIONS.get(tables);
         return set == null ? limits.maxSessions() : set;
     }
 
     @Nullable
     public String messageOfTheDay() {
-        return Setting.MOTD.get(tables);
+        return ClusterWideSetting.MOTD.get(tables);
     }
 
     public ConflictPolicy conflictPolicy() {
-        ConflictPolicy set = Setting.RESOURCE_CONFLICT.get(tables);
+        ConflictPolicy set = ClusterWideSetting.RESOURCE_CONFLICT.get(tables);
         return set == null ? ConflictPolicy.REPLACE : set;
     }
 }

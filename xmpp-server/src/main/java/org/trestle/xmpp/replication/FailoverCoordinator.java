@@ -8,8 +8,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Directory;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.session.ClientSession;
@@ -32,7 +32,7 @@ import org.trestle.xmpp.stream.StreamError;
  * <p>Meanwhile, the routers of the senders buffer the stanzas for these sessions. The directory events arrive on the thread that
  * applies the log, in the same order on every node.
  */
-public final class FailoverCoordinator implements Directory.Listener {
+public final class FailoverCoordinator implements ClusterSessionDirectory.Listener {
     /**
      * How long the standby node waits for the client of a failed node to resume its session, before it adopts the
      * session itself. Meanwhile, stanzas for the session are buffered on their senders' nodes.
@@ -47,7 +47,7 @@ public final class FailoverCoordinator implements Directory.Listener {
     private final ReplicaStore store;
     private final SessionMigration migration;
     private final StreamError fencedError;
-    private final List<Subscription> subscriptions;
+    private final List<ListenerRegistration> subscriptions;
 
     /**
      * Whether this node has started serving at least once. Before that, the log entries that it applies are old ones,
@@ -167,7 +167,7 @@ public final class FailoverCoordinator implements Directory.Listener {
     }
 
     @Override
-    public void unbound(Binding binding, Directory.Cause cause) {
+    public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         store.unbound(binding);
     }
 
@@ -227,7 +227,7 @@ public final class FailoverCoordinator implements Directory.Listener {
 
     /** Stops all failover work and replication. */
     public void close() {
-        subscriptions.forEach(Subscription::close);
+        subscriptions.forEach(ListenerRegistration::close);
         replicator.close();
     }
 }

@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.session.ClientSession;
@@ -29,7 +29,7 @@ final class ReplicaRecovery {
     private static final Duration ROUND = Duration.ofSeconds(2);
 
     private final Cluster cluster;
-    private final Budget budget;
+    private final ResourceBudget budget;
     private final Timers timers;
 
     /**
@@ -40,7 +40,7 @@ final class ReplicaRecovery {
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private volatile boolean closed;
 
-    ReplicaRecovery(Cluster cluster, Endpoints endpoints, Budget budget, Timers timers) {
+    ReplicaRecovery(Cluster cluster, Endpoints endpoints, ResourceBudget budget, Timers timers) {
         this.cluster = cluster;
         this.budget = budget;
         this.timers = timers;

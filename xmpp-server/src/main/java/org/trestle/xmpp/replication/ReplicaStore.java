@@ -11,14 +11,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.PeerPriorities;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
@@ -46,17 +46,17 @@ final class ReplicaStore implements Endpoints.Replicas {
     private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
 
     private final Cluster cluster;
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final Endpoints endpoints;
     private final FailoverRouting router;
     private final Timers timers;
     private final StreamManagementLimits limits;
-    private final ReplicaTable replicas;
+    private final BoundedSessionReplicaMap replicas;
     private final ReplicaRecovery recovery;
     /** For each session, the node that sent its replica. */
     private final Map<String, NodeId> sources = new ConcurrentHashMap<>();
 
-    private final HandoverCache handovers;
+    private final MigratedSessionStateCache handovers;
 
     /**
      * The payload of the last room stanza that was added to a replica. The replicas of a room's occupants share one
@@ -77,17 +77,18 @@ final class ReplicaStore implements Endpoints.Replicas {
             FailoverRouting router,
             Timers timers,
             StreamManagementLimits limits,
-            Budget budget,
-            PeerPriorities priorities) {
+            ResourceBudget budget,
+            JidPriorityClassifier priorities) {
         this.cluster = cluster;
         this.directory = cluster.directory();
         this.endpoints = endpoints;
         this.router = router;
         this.timers = timers;
         this.limits = limits;
-        this.replicas = new ReplicaTable(budget, priorities, this::onDiscarded);
+        this.replicas = new BoundedSessionReplicaMap(budget, priorities, this::onDiscarded);
         this.recovery = new ReplicaRecovery(cluster, endpoints, budget, timers);
-        this.handovers = new HandoverCache(timers, HANDOVER_RETENTION, budget.limit() / HANDOVER_SHARE_DIVISOR);
+        this.handovers =
+                new MigratedSessionStateCache(timers, HANDOVER_RETENTION, budget.limit() / HANDOVER_SHARE_DIVISOR);
     }
 
     @Override
@@ -272,7 +273,7 @@ final class ReplicaStore implements Endpoints.Replicas {
             handoverFuture(moveId).completeExceptionally(unknownSession());
             return;
         }
-        SessionReplica replica = SessionSnapshots.capture(session, router);
+        SessionReplica replica = SessionReplicaConverter.capture(session, router);
         session.closeAfterMigration();
         completeHandover(moveId, replica, committed);
     }

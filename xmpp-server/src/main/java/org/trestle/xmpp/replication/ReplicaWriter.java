@@ -7,7 +7,7 @@ import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.endpoint.Endpoint;
-import org.trestle.xmpp.endpoint.EndpointMemory;
+import org.trestle.xmpp.endpoint.EndpointMemoryAccounting;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
@@ -17,7 +17,7 @@ import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceSender;
 import org.trestle.xmpp.sm.ResumableStream;
-import org.trestle.xmpp.sm.StreamReplication;
+import org.trestle.xmpp.sm.StreamManagementReplication;
 import org.trestle.xmpp.sm.UnacknowledgedQueue;
 import org.trestle.xmpp.stanza.Stanza;
 
@@ -25,7 +25,7 @@ import org.trestle.xmpp.stanza.Stanza;
  * Replicates one resumable session: it encodes the session's changes as records for the standby, and withholds output until the
  * standby has acknowledged it. It also owns the session's duplicate filter. Confined to the session's event loop.
  */
-final class ReplicaWriter implements StreamReplication {
+final class ReplicaWriter implements StreamManagementReplication {
     /** The number of senders to which the duplicate filter is trimmed while the node is short of memory. */
     private static final int SENDERS_UNDER_PRESSURE = 64;
 
@@ -130,7 +130,7 @@ final class ReplicaWriter implements StreamReplication {
 
     @Override
     public void tick() {
-        EndpointMemory memory = session.memory();
+        EndpointMemoryAccounting memory = session.memory();
         memory.replicated(isWriting());
         if (mode == Mode.PAUSED
                 && memory.backlogBytes() <= MemoryLimits.SMALL_BACKLOG_BYTES
@@ -232,7 +232,7 @@ final class ReplicaWriter implements StreamReplication {
         }
         if (isStateDirty) {
             isStateDirty = false;
-            SessionReplica.writeState(replicator.nextRecord(session), SessionSnapshots.state(session));
+            SessionReplica.writeState(replicator.nextRecord(session), SessionReplicaConverter.state(session));
         }
         SessionReplica.writeCounts(
                 replicator.nextRecord(session),
@@ -297,7 +297,7 @@ final class ReplicaWriter implements StreamReplication {
     SessionReplica newReplica() {
         return new SessionReplica(
                 session.address().toString(),
-                SessionSnapshots.state(session),
+                SessionReplicaConverter.state(session),
                 stream.inbound().delivered(),
                 stream.unacknowledged().acknowledged(),
                 duplicateFilter == null ? new DuplicateFilter() : duplicateFilter,

@@ -27,7 +27,7 @@ final class ReplicationBatcher {
     private final NodeBus bus;
     private final Supplier<@Nullable Standby> standby;
     private final Runnable onSendFailed;
-    private final StandbyAckQueue unconfirmed;
+    private final TasksAwaitingStandbyAck unconfirmed;
     private List<ReplicaWriter> dirty = new ArrayList<>();
     private @Nullable ByteBuf batch;
     private boolean flushScheduled;
@@ -44,7 +44,7 @@ final class ReplicationBatcher {
     ReplicationBatcher(
             EventLoop loop,
             NodeBus bus,
-            StandbyAckQueue unconfirmed,
+            TasksAwaitingStandbyAck unconfirmed,
             Supplier<@Nullable Standby> standby,
             Runnable onSendFailed) {
         this.loop = loop;

@@ -19,10 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.policy.DrainingNodes;
@@ -87,7 +87,7 @@ public final class SessionHandover {
     /** Sessions that have moved to a peer which may not have fetched their state yet. */
     private final Map<String, OutgoingMove> outgoingMoves = new ConcurrentHashMap<>();
 
-    private volatile @Nullable Subscription subscription;
+    private volatile @Nullable ListenerRegistration subscription;
 
     /** @param loops chooses the event loop of each adopted session */
     SessionHandover(
@@ -120,9 +120,9 @@ public final class SessionHandover {
      * nodes. Calls must not overlap.
      */
     public void enable(boolean on) {
-        Subscription before = subscription;
+        ListenerRegistration before = subscription;
         if (on && before == null) {
-            subscription = cluster.directory().listen(new Directory.Listener() {
+            subscription = cluster.directory().listen(new ClusterSessionDirectory.Listener() {
                 @Override
                 public void suspended(Binding before, Binding after) {
                     if (after.node().equals(cluster.self())) {

@@ -23,7 +23,7 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionLifecycle;
 import org.trestle.xmpp.session.Sessions;
-import org.trestle.xmpp.sm.DetachedStream;
+import org.trestle.xmpp.sm.DisconnectedPlaceholderStream;
 import org.trestle.xmpp.sm.RemoteResumption;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.XmppStream;
@@ -122,7 +122,10 @@ final class SessionMigration implements RemoteResumption {
      */
     CompletionStage<ResumeResult> adopt(Binding from, EventLoop loop) {
         return migrate(
-                new DetachedStream(loop), from, null, () -> cluster.directory().move(from));
+                new DisconnectedPlaceholderStream(loop),
+                from,
+                null,
+                () -> cluster.directory().move(from));
     }
 
     private CompletionStage<ResumeResult> migrate(
@@ -141,7 +144,7 @@ final class SessionMigration implements RemoteResumption {
         move.get()
                 .thenCompose(moved -> moved.isEmpty()
                         ? CompletableFuture.completedFuture(null)
-                        : now.replica.thenApply(replica -> (Runnable) () -> SessionSnapshots.restore(
+                        : now.replica.thenApply(replica -> (Runnable) () -> SessionReplicaConverter.restore(
                                 session, replica, moved.get(), acknowledged, sessions.sessionContext())))
                 .whenComplete((restore, failed) -> session.onLoop(() -> {
                     incoming.remove(session.id());
@@ -249,7 +252,11 @@ final class SessionMigration implements RemoteResumption {
             // This node requested the move, but stopped waiting for it: the request timed out before its log entry was
             // committed. This node may even be fenced by now. Restore the session without a connection, so that the
             // client can retry its resumption.
-            migrate(new DetachedStream(loop), after, null, () -> CompletableFuture.completedFuture(Optional.of(after)));
+            migrate(
+                    new DisconnectedPlaceholderStream(loop),
+                    after,
+                    null,
+                    () -> CompletableFuture.completedFuture(Optional.of(after)));
         }
         IncomingSession now = incoming.get(after.session());
         if (now != null) {

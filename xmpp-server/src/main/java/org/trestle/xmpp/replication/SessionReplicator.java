@@ -19,20 +19,20 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.NodeReplicationStatus;
-import org.trestle.xmpp.endpoint.SessionMemory;
-import org.trestle.xmpp.policy.PeerPriorities;
+import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.sm.ResumableStream;
-import org.trestle.xmpp.sm.StreamReplication;
+import org.trestle.xmpp.sm.StreamManagementReplication;
 
 /**
  * Replicates this node's resumable sessions to its standby, receives the replicas of other nodes, and fetches the state
@@ -65,7 +65,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     private final ReplicationBarrier barrier;
     private final Map<EventLoop, ReplicationBatcher> byLoop = new ConcurrentHashMap<>();
     private final AtomicBoolean resyncScheduled = new AtomicBoolean();
-    private final List<Subscription> subscriptions;
+    private final List<ListenerRegistration> subscriptions;
     private volatile @Nullable Standby standby;
     private volatile boolean closed;
     private volatile boolean draining;
@@ -82,8 +82,8 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
             FailoverRouting router,
             Timers timers,
             StreamManagementLimits limits,
-            SessionMemory memory,
-            PeerPriorities priorities) {
+            SessionMemoryBudgets memory,
+            JidPriorityClassifier priorities) {
         this.cluster = cluster;
         this.endpoints = endpoints;
         this.router = router;
@@ -265,8 +265,8 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     }
 
     private ReplicationBatcher newBatcher(EventLoop loop) {
-        StandbyAckQueue unconfirmed =
-                new StandbyAckQueue(loop, timers, this::isStandbyResponsive, cluster.tables()::barrier);
+        TasksAwaitingStandbyAck unconfirmed =
+                new TasksAwaitingStandbyAck(loop, timers, this::isStandbyResponsive, cluster.tables()::barrier);
         return new ReplicationBatcher(loop, cluster.bus(), unconfirmed, () -> standby, this::scheduleResync);
     }
 
@@ -312,7 +312,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     /** Sends a full snapshot, which replaces any replica on the standby. Runs on the session's event loop. */
     void replicateSnapshot(ClientSession session) {
         ByteBuf out = nextRecord(session).writeByte(ReplicaStore.SNAPSHOT);
-        SessionSnapshots.capture(session, router).write(out);
+        SessionReplicaConverter.capture(session, router).write(out);
     }
 
     /** Deletes the session's replica on the standby. Runs on the session's event loop. */
@@ -330,7 +330,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     }
 
     /** Creates the {@link ReplicaWriter} that replicates a new session to the standby. */
-    public StreamReplication newWriter(ResumableStream stream) {
+    public StreamManagementReplication newWriter(ResumableStream stream) {
         return new ReplicaWriter(stream, this);
     }
 
@@ -393,7 +393,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     public void close() {
         closed = true;
         standby = null;
-        subscriptions.forEach(Subscription::close);
+        subscriptions.forEach(ListenerRegistration::close);
         cluster.standbys().setAcceptsReplicas(false);
     }
 }

@@ -3,17 +3,17 @@ package org.trestle.xmpp.route;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.route.bus.Envelope;
-import org.trestle.xmpp.route.bus.RecipientMode;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RouteOutcome;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
-import org.trestle.xmpp.stanza.CallSignals;
+import org.trestle.xmpp.stanza.JingleMessageDetector;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 
@@ -23,7 +23,7 @@ import org.trestle.xmpp.stanza.Presence;
  * stanza.
  */
 final class BareJidRouting {
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final StanzaDispatcher delivery;
     private final CarbonRouting carbons;
     private final RouteHooks hooks;
@@ -32,7 +32,7 @@ final class BareJidRouting {
     private final RouteMeters meters;
 
     BareJidRouting(
-            Directory directory,
+            ClusterSessionDirectory directory,
             StanzaDispatcher delivery,
             CarbonRouting carbons,
             RouteHooks hooks,
@@ -56,7 +56,7 @@ final class BareJidRouting {
     void message(BareJid account, Message message, Envelope envelope, @Nullable String excludedSession) {
         switch (message.type()) {
             case NORMAL, CHAT -> {
-                if (CallSignals.isIn(message)) {
+                if (JingleMessageDetector.isIn(message)) {
                     ringAll(account, message, envelope, excludedSession);
                 } else {
                     deliverToHighestPriority(account, message, envelope, excludedSession);
@@ -78,7 +78,7 @@ final class BareJidRouting {
                 .filter(each -> SessionAvailabilityCodec.isAvailable(each)
                         && !each.session().equals(excludedSession))
                 .toList();
-        RecipientMode mode = devices.size() == 1 ? RecipientMode.ONLY : RecipientMode.EACH;
+        RecipientSelectionMode mode = devices.size() == 1 ? RecipientSelectionMode.ONLY : RecipientSelectionMode.EACH;
         boolean sent = false;
         for (Binding device : devices) {
             sent |= delivery.deliverTo(device, mode, envelope);
@@ -117,7 +117,9 @@ final class BareJidRouting {
             if (SessionAvailabilityCodec.priority(binding) == highest
                     && !binding.session().equals(excludedSession)
                     && delivery.deliverTo(
-                            binding, recipients == 1 ? RecipientMode.ONLY : RecipientMode.EACH, envelope)) {
+                            binding,
+                            recipients == 1 ? RecipientSelectionMode.ONLY : RecipientSelectionMode.EACH,
+                            envelope)) {
                 sent = true;
             }
         }
@@ -163,7 +165,7 @@ final class BareJidRouting {
         boolean sent = false;
         for (Binding binding : directory.bindings(account.toString())) {
             if (SessionAvailabilityCodec.isAvailable(binding) && SessionAvailabilityCodec.priority(binding) >= lowest) {
-                sent |= delivery.deliverTo(binding, RecipientMode.EACH, envelope);
+                sent |= delivery.deliverTo(binding, RecipientSelectionMode.EACH, envelope);
             }
         }
         return sent;

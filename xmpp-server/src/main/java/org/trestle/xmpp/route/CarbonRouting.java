@@ -3,12 +3,12 @@ package org.trestle.xmpp.route;
 import java.util.List;
 import java.util.function.Predicate;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.bus.Envelope;
-import org.trestle.xmpp.route.bus.RecipientMode;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.stanza.Message;
@@ -20,11 +20,11 @@ import org.trestle.xmpp.stanza.Payload;
  * bindings.
  */
 final class CarbonRouting {
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final RouteHooks hooks;
     private final StanzaDispatcher delivery;
 
-    CarbonRouting(Directory directory, RouteHooks hooks, StanzaDispatcher delivery) {
+    CarbonRouting(ClusterSessionDirectory directory, RouteHooks hooks, StanzaDispatcher delivery) {
         this.directory = directory;
         this.hooks = hooks;
         this.delivery = delivery;
@@ -93,7 +93,7 @@ final class CarbonRouting {
                 }
                 Message copy = new Message(
                         message.type(), account.withResource(binding.resource()), account, null, null, content);
-                delivery.deliverTo(binding, RecipientMode.EACH, envelope.with(copy));
+                delivery.deliverTo(binding, RecipientSelectionMode.EACH, envelope.with(copy));
             }
         }
     }

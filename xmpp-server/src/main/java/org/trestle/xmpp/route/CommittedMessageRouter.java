@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.delivery.CommittedMessageDispatcher;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
-import org.trestle.xmpp.stanza.CallSignals;
+import org.trestle.xmpp.stanza.JingleMessageDetector;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 
@@ -20,11 +20,11 @@ import org.trestle.xmpp.stanza.Payload;
  * and each delivers to its own. Sessions therefore receive messages in the order of the archive.
  */
 final class CommittedMessageRouter {
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final RouteHooks hooks;
     private final CommittedMessageDispatcher dispatcher;
 
-    CommittedMessageRouter(Directory directory, RouteHooks hooks, CommittedMessageDispatcher dispatcher) {
+    CommittedMessageRouter(ClusterSessionDirectory directory, RouteHooks hooks, CommittedMessageDispatcher dispatcher) {
         this.directory = directory;
         this.hooks = hooks;
         this.dispatcher = dispatcher;
@@ -94,7 +94,7 @@ final class CommittedMessageRouter {
             }
             highest = Math.max(highest, SessionAvailabilityCodec.priority(binding));
         }
-        int lowest = CallSignals.isIn(message) ? SessionAvailabilityCodec.MIN_PRIORITY : highest;
+        int lowest = JingleMessageDetector.isIn(message) ? SessionAvailabilityCodec.MIN_PRIORITY : highest;
         return each -> SessionAvailabilityCodec.priority(each) >= lowest;
     }
 

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.route;
 
 import java.util.function.Predicate;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.xmpp.policy.LocalDomains;
 
 /**
@@ -13,7 +13,10 @@ import org.trestle.xmpp.policy.LocalDomains;
  * @param isServiceDomain whether a feature serves a domain; a component takes precedence
  */
 record DomainClassifier(
-        LocalDomains accounts, Directory directory, Predicate<String> mayConnect, Predicate<String> isServiceDomain) {
+        LocalDomains accounts,
+        ClusterSessionDirectory directory,
+        Predicate<String> mayConnect,
+        Predicate<String> isServiceDomain) {
 
     /** Returns the kind of entity that serves a domain. The domain must be in canonical form. */
     DomainKind of(String domain) {

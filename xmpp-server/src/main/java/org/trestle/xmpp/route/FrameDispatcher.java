@@ -14,7 +14,7 @@ import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
-import org.trestle.xmpp.route.bus.RecipientMode;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
@@ -115,7 +115,7 @@ final class FrameDispatcher {
         StanzaSource source =
                 new OtherNodeStanzaSource(link, node, sourceOf(stanza), routed.session(), priorityOf(routed), receipt);
         Envelope envelope = new Envelope(stanza, source, routed.hops() + 1, routed.session(), routed.number());
-        if (routed.recipient() == RecipientMode.ADDRESS) {
+        if (routed.recipient() == RecipientSelectionMode.ADDRESS) {
             router.accept(envelope);
         } else {
             delivery.deliverFromNode(routed.endpoint(), routed.recipient(), envelope);

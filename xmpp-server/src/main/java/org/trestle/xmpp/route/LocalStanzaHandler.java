@@ -15,7 +15,7 @@ import org.trestle.xmpp.stanza.Presence;
 public interface LocalStanzaHandler {
 
     /** Returns the handler for stanzas addressed to a feature's own domain, such as the multi-user chat domain. */
-    DomainService domains();
+    ServiceDomainStanzaHandler domains();
 
     /** Handles an IQ addressed to a local domain (RFC 6121 8.3, RFC 6120 10.5.2). */
     void server(Iq iq, @Nullable StanzaSource requester);

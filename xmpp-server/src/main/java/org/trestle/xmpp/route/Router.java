@@ -5,14 +5,14 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
-import org.trestle.xmpp.endpoint.order.DeliveryPaths;
+import org.trestle.xmpp.endpoint.order.LogAndDirectDeliveryBarrier;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.FullJid;
@@ -22,7 +22,7 @@ import org.trestle.xmpp.route.MessageArchiver.Takeover;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameType;
-import org.trestle.xmpp.route.bus.RecipientMode;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RouteOutcome;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
@@ -53,7 +53,7 @@ import org.trestle.xmpp.stanza.StanzaError;
  */
 public final class Router implements StanzaRouter {
     private final RouterDependencies dependencies;
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
 
     private final DomainClassifier domainClassifier;
     private final LocalStanzaHandler services;
@@ -71,9 +71,9 @@ public final class Router implements StanzaRouter {
     private final ReturnedStanzaHandler returnedStanzas;
     private final FailoverRouter failover;
     private final CommittedMessageDispatcher logDispatcher;
-    private final DeliveryPaths paths;
-    private final Subscription subscription;
-    private final Subscription bufferSubscription;
+    private final LogAndDirectDeliveryBarrier paths;
+    private final ListenerRegistration subscription;
+    private final ListenerRegistration bufferSubscription;
 
     /**
      * Creates the router. It receives nothing from other nodes until {@link #receiveFrames} is called.
@@ -106,14 +106,14 @@ public final class Router implements StanzaRouter {
                 dependencies.endpoints()::isExpected,
                 new FailoverBuffer.Listener() {
                     @Override
-                    public void deliver(Binding to, RecipientMode recipient, Envelope envelope) {
+                    public void deliver(Binding to, RecipientSelectionMode recipient, Envelope envelope) {
                         if (!delivery.deliverTo(to, recipient, envelope)) {
                             ended(to.session(), recipient, envelope);
                         }
                     }
 
                     @Override
-                    public void ended(String session, RecipientMode recipient, Envelope envelope) {
+                    public void ended(String session, RecipientSelectionMode recipient, Envelope envelope) {
                         delivery.endpointEnded(session, recipient, envelope);
                     }
                 });
@@ -123,7 +123,7 @@ public final class Router implements StanzaRouter {
         bareJidRouting = new BareJidRouting(directory, delivery, carbons, hooks, services, bounces, meters);
         presenceTracker.setUnavailableSender((endpoint, unavailable) -> {
             if (hooks.applyFilters(unavailable, null) == null) {
-                delivery.deliverLocally(endpoint, RecipientMode.EACH, new Envelope(unavailable, null, 0));
+                delivery.deliverLocally(endpoint, RecipientSelectionMode.EACH, new Envelope(unavailable, null, 0));
             }
         });
         UndeliveredStanzaPolicy undelivered = new UndeliveredStanzaPolicy(directory, bounces, meters);
@@ -134,7 +134,7 @@ public final class Router implements StanzaRouter {
         logDispatcher = new CommittedMessageDispatcher(
                 dependencies, link, bounces, failover, meters, hooks.beforeLogDelivery());
         hooks.logRouter(new CommittedMessageRouter(directory, hooks, logDispatcher));
-        paths = new ClusterDeliveryPaths(dependencies.cluster(), hooks);
+        paths = new ClusterDeliveryOrderBarrier(dependencies.cluster(), hooks);
         subscription = directory.listen(presenceTracker);
         bufferSubscription = directory.listen(failoverBuffer);
         dependencies.endpoints().onRemoved(presenceTracker::onEndpointRemoved);
@@ -181,7 +181,7 @@ public final class Router implements StanzaRouter {
     }
 
     @Override
-    public DeliveryPaths paths() {
+    public LogAndDirectDeliveryBarrier paths() {
         return paths;
     }
 
@@ -203,7 +203,7 @@ public final class Router implements StanzaRouter {
 
     @Override
     public boolean routeWhenServing(Message message) {
-        return link.keepUntilServing(new Frame.RoutedStanza(RecipientMode.ADDRESS, 0, null, "", 0, message));
+        return link.keepUntilServing(new Frame.RoutedStanza(RecipientSelectionMode.ADDRESS, 0, null, "", 0, message));
     }
 
     /** Handles a stanza that a component may or may not have received. */
@@ -300,7 +300,7 @@ public final class Router implements StanzaRouter {
         Binding binding = directory.binding(to.bareJid().toString(), to.resource());
         if (binding == null || binding.session().equals(excludedEndpoint)) {
             routeToUnboundResource(to, envelope, excludedEndpoint);
-        } else if (!delivery.deliverTo(binding, RecipientMode.ADDRESS, envelope)) {
+        } else if (!delivery.deliverTo(binding, RecipientSelectionMode.ADDRESS, envelope)) {
             if (delivery.isLocal(binding.node())) {
                 routeToUnboundResource(to, envelope, binding.session());
             } else {

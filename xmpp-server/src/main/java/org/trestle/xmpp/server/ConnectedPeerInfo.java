@@ -2,8 +2,8 @@ package org.trestle.xmpp.server;
 
 import java.time.Instant;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.session.ClientSession;
@@ -30,7 +30,7 @@ public record ConnectedPeerInfo(String jid, Role role, String address, boolean s
     }
 
     /** Returns whether the cluster's directory currently lists this session or component connection. */
-    static boolean isInDirectory(Endpoint endpoint, Directory directory) {
+    static boolean isInDirectory(Endpoint endpoint, ClusterSessionDirectory directory) {
         if (endpoint instanceof ClientSession session) {
             FullJid jid = session.address();
             Binding binding = directory.binding(jid.bareJid().toString(), jid.resource());
@@ -40,7 +40,7 @@ public record ConnectedPeerInfo(String jid, Role role, String address, boolean s
                 .anyMatch(attachment -> attachment.connection().equals(endpoint.id()));
     }
 
-    static ConnectedPeerInfo of(Endpoint endpoint, Directory directory) {
+    static ConnectedPeerInfo of(Endpoint endpoint, ClusterSessionDirectory directory) {
         return new ConnectedPeerInfo(
                 endpoint.address().toString(),
                 role(endpoint, directory),
@@ -49,7 +49,7 @@ public record ConnectedPeerInfo(String jid, Role role, String address, boolean s
                 endpoint.since());
     }
 
-    private static Role role(Endpoint endpoint, Directory directory) {
+    private static Role role(Endpoint endpoint, ClusterSessionDirectory directory) {
         if (endpoint instanceof ClientSession session) {
             return session.isDetached() ? Role.AWAY : Role.SESSION;
         }

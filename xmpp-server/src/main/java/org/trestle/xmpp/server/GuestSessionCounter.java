@@ -5,16 +5,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Directory;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ListenerRegistration;
 
 /** Counts the sessions of guests and anonymous users on this node. */
 final class GuestSessionCounter implements AutoCloseable {
     private final Set<String> sessions = ConcurrentHashMap.newKeySet();
-    private final Subscription subscription;
+    private final ListenerRegistration subscription;
 
     GuestSessionCounter(Cluster cluster, Accounts accounts) {
-        this.subscription = cluster.directory().listen(new Directory.Listener() {
+        this.subscription = cluster.directory().listen(new ClusterSessionDirectory.Listener() {
             @Override
             public void bound(Binding binding) {
                 String account = binding.account();
@@ -37,7 +37,7 @@ final class GuestSessionCounter implements AutoCloseable {
             }
 
             @Override
-            public void unbound(Binding binding, Directory.Cause cause) {
+            public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
                 sessions.remove(binding.session());
             }
         });

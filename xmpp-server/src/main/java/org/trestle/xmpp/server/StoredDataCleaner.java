@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Tables;
 import org.trestle.store.Store;
 import org.trestle.store.StoreWrite;
@@ -36,7 +36,7 @@ final class StoredDataCleaner implements DeletedAccountTombstones.Cleaner {
                 .filter(name -> name.contains("@") && deleted.test(name) && tables.get(ACCOUNTS, name) == null)
                 .distinct()
                 .toList();
-        if (accounts.isEmpty() || tables.get(StoreRecordSequenceHead.TABLE, StoreRecordSequenceHead.KEY) == null) {
+        if (accounts.isEmpty() || tables.get(LatestStoreWritePosition.TABLE, LatestStoreWritePosition.KEY) == null) {
             return CompletableFuture.completedFuture(null);
         }
         int count = Math.min(accounts.size(), NAMES_PER_CHANGE);

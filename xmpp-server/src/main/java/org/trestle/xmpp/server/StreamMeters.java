@@ -9,28 +9,28 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.ToLongFunction;
-import org.trestle.net.Admission;
-import org.trestle.xmpp.stream.ListenerStreamRegistry;
+import org.trestle.net.ListenerConnectionLimiter;
+import org.trestle.xmpp.stream.PerPortStreamRegistry;
 import org.trestle.xmpp.stream.StreamCounters;
 
 /** Registers the stream metrics of each port, summed over all addresses of that port. Thread-safe. */
 final class StreamMeters implements AutoCloseable {
     private final MeterRegistry registry;
     private final List<Meter> meters = new CopyOnWriteArrayList<>();
-    private final Map<String, List<ListenerStreamRegistry>> endpointsByPort = new ConcurrentHashMap<>();
+    private final Map<String, List<PerPortStreamRegistry>> endpointsByPort = new ConcurrentHashMap<>();
 
     StreamMeters(MeterRegistry registry) {
         this.registry = registry;
     }
 
-    void add(String kind, String port, ListenerStreamRegistry endpoint) {
-        List<ListenerStreamRegistry> all =
+    void add(String kind, String port, PerPortStreamRegistry endpoint) {
+        List<PerPortStreamRegistry> all =
                 endpointsByPort.computeIfAbsent(kind + port, first -> new CopyOnWriteArrayList<>());
         all.add(endpoint);
         if (all.size() > 1) {
             return;
         }
-        for (Admission.Event event : Admission.Event.values()) {
+        for (ListenerConnectionLimiter.Event event : ListenerConnectionLimiter.Event.values()) {
             meter(kind, port, all, event, each -> each.arrivals().total(event));
         }
         for (StreamCounters.Event event : StreamCounters.Event.values()) {
@@ -41,9 +41,9 @@ final class StreamMeters implements AutoCloseable {
     private void meter(
             String kind,
             String port,
-            List<ListenerStreamRegistry> all,
+            List<PerPortStreamRegistry> all,
             Enum<?> event,
-            ToLongFunction<ListenerStreamRegistry> total) {
+            ToLongFunction<PerPortStreamRegistry> total) {
         meters.add(FunctionCounter.builder(
                         "xmpp.stream",
                         all,

@@ -11,15 +11,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.Store;
-import org.trestle.xmpp.feature.calls.space.SpaceStore;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore;
 import org.trestle.xmpp.feature.muc.maintenance.AffiliationCleaner;
-import org.trestle.xmpp.feature.pubsub.store.PubSubGrantCleaner;
+import org.trestle.xmpp.feature.pubsub.store.DeletedAccountPubSubCleaner;
 import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
 import org.trestle.xmpp.feature.roster.SubscriptionCleaner;
 
@@ -34,10 +34,10 @@ public final class TombstoneCleanupTask implements AutoCloseable {
     private final Cluster cluster;
     private final Timers timers;
     private final Executor executor;
-    private final TaskMonitor monitor;
+    private final BackgroundTaskHealth monitor;
     private final AffiliationCleaner affiliations;
     private final DeletedAccountTombstones names;
-    private final List<Subscription> subscriptions;
+    private final List<ListenerRegistration> subscriptions;
 
     /** True from the moment at which a cleanup run is scheduled until that run has finished. */
     private final AtomicBoolean active = new AtomicBoolean();
@@ -50,7 +50,7 @@ public final class TombstoneCleanupTask implements AutoCloseable {
         this.cluster = cluster;
         this.timers = timers;
         this.executor = executor;
-        this.monitor = new TaskMonitor("deleted-account-cleanup", registry);
+        this.monitor = new BackgroundTaskHealth("deleted-account-cleanup", registry);
         Tables tables = cluster.tables();
         this.affiliations = new AffiliationCleaner(tables, executor);
         this.names = new DeletedAccountTombstones(
@@ -58,9 +58,9 @@ public final class TombstoneCleanupTask implements AutoCloseable {
                 executor,
                 List.of(
                         (keys, deleted) -> affiliations.removeDeleted(deleted),
-                        (keys, deleted) -> new SpaceStore(tables, new SecureRandom()).removeOwners(deleted),
+                        (keys, deleted) -> new MeetingSpaceStore(tables, new SecureRandom()).removeOwners(deleted),
                         new SubscriptionCleaner(tables, executor)::removeDeleted,
-                        new PubSubGrantCleaner(new PubSubStore(cluster, store, timers), executor),
+                        new DeletedAccountPubSubCleaner(new PubSubStore(cluster, store, timers), executor),
                         new StoredDataCleaner(tables, store)));
         this.subscriptions = List.of(
                 tables.watch(DeletedAccountTombstones.TABLE, (before, after) -> schedule(Duration.ZERO)),
@@ -135,6 +135,6 @@ public final class TombstoneCleanupTask implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        subscriptions.forEach(Subscription::close);
+        subscriptions.forEach(ListenerRegistration::close);
     }
 }

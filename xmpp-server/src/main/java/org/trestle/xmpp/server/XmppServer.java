@@ -23,8 +23,8 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FailureCauses;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.store.Store;
@@ -38,11 +38,11 @@ import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
 import org.trestle.xmpp.stream.component.ComponentPortListener;
-import org.trestle.xmpp.stream.transport.tcp.StreamServer;
+import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * The XMPP server of a node. It refuses connections while the node is fenced or draining; see {@link ConnectionGate}.
+ * The XMPP server of a node. It refuses connections while the node is fenced or draining; see {@link ConnectionAcceptanceSwitch}.
  */
 public final class XmppServer {
     /** How long {@link #close} waits for peers to end their streams and for their directory entries to be removed. */
@@ -57,25 +57,25 @@ public final class XmppServer {
     private final Cluster cluster;
     private final Timers timers;
     private final MeterRegistry registry;
-    private final ServerCore core;
-    private final List<StreamServer> clients = new CopyOnWriteArrayList<>();
-    private final List<StreamServer> components = new CopyOnWriteArrayList<>();
+    private final RoutingAndSessionWiring core;
+    private final List<TcpXmppStreamAcceptor> clients = new CopyOnWriteArrayList<>();
+    private final List<TcpXmppStreamAcceptor> components = new CopyOnWriteArrayList<>();
     // Serves the clients that connect to a port shared with other protocols.
-    private final StreamServer adopted;
+    private final TcpXmppStreamAcceptor adopted;
     private final WebSocketBoshAcceptor web;
     // The meters that refer to this server. They are removed on close, so that the next server can register its own.
     private final List<Meter> meters = new CopyOnWriteArrayList<>();
     private final StreamMeters streams;
-    private final ConnectionGate gate;
+    private final ConnectionAcceptanceSwitch gate;
     private final @Nullable Federation federation;
-    private final Subscription serving;
+    private final ListenerRegistration serving;
 
-    private XmppServer(ServerCore.Dependencies dependencies, XmppSettings settings, EventLoopGroup loops) {
+    private XmppServer(RoutingAndSessionWiring.Dependencies dependencies, XmppSettings settings, EventLoopGroup loops) {
         this.cluster = dependencies.cluster();
         this.timers = dependencies.timers();
         this.registry = dependencies.registry();
         this.streams = new StreamMeters(registry);
-        this.core = new ServerCore(dependencies, loops::next);
+        this.core = new RoutingAndSessionWiring(dependencies, loops::next);
         this.adopted = ClientPortListener.withoutPort(settings.client(), settings.clientTls(), core.clientHost());
         this.web = new WebSocketBoshAcceptor(loops, settings.client(), core.clientHost());
         Sessions sessions = core.sessions();
@@ -89,12 +89,12 @@ public final class XmppServer {
                 .register(registry));
         meters.add(Gauge.builder("xmpp.components", core.components(), Components::size)
                 .register(registry));
-        this.gate = new ConnectionGate(
+        this.gate = new ConnectionAcceptanceSwitch(
                 cluster,
                 core.drainer(),
-                new ConnectionGate.Listeners(clients, components, web),
+                new ConnectionAcceptanceSwitch.Listeners(clients, components, web),
                 timers,
-                new TaskMonitor("xmpp-ports", registry));
+                new BackgroundTaskHealth("xmpp-ports", registry));
         core.drainer().onAcceptingChanged(gate::update);
         this.serving = cluster.onServing(this::serving);
         this.federation = settings.federation() == null
@@ -124,7 +124,7 @@ public final class XmppServer {
             Timers timers,
             MeterRegistry registry) {
         XmppServer server = new XmppServer(
-                new ServerCore.Dependencies(
+                new RoutingAndSessionWiring.Dependencies(
                         cluster,
                         store,
                         mechanisms,
@@ -193,7 +193,7 @@ public final class XmppServer {
     }
 
     /** Opens or closes a port. If that fails, the result fails with an error message that is meant for the operator. */
-    static CompletableFuture<Void> accept(StreamServer port, String peerKind, boolean on) {
+    static CompletableFuture<Void> accept(TcpXmppStreamAcceptor port, String peerKind, boolean on) {
         return port.accept(on)
                 .handle(describeFailure(port.address(), peerKind))
                 .thenCompose(it -> it)
@@ -217,7 +217,7 @@ public final class XmppServer {
         return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + address.getPort();
     }
 
-    private void listening(String kind, StreamServer listener) {
+    private void listening(String kind, TcpXmppStreamAcceptor listener) {
         LOG.info("listening for {}s on {}", kind, format(listener.address()));
         streams.add(kind, Integer.toString(listener.address().getPort()), listener.endpoint());
     }
@@ -225,13 +225,13 @@ public final class XmppServer {
     private void serving(boolean now) {
         gate.update();
         if (!now) {
-            closeStreams(ServerCore.FENCED);
+            closeStreams(RoutingAndSessionWiring.FENCED);
         }
     }
 
     /**
      * Takes over a client connection that was accepted on a port shared with other protocols. For the connection
-     * limits, all such connections count as if they had used one port; see {@link StreamServer#adopt}. Must be called
+     * limits, all such connections count as if they had used one port; see {@link TcpXmppStreamAcceptor#adopt}. Must be called
      * on the connection's event loop, which must belong to this server.
      *
      * @return false if this node accepts no clients; the caller then closes the connection
@@ -316,12 +316,12 @@ public final class XmppServer {
 
     /** Returns the addresses of the client ports. */
     List<InetSocketAddress> clients() {
-        return clients.stream().map(StreamServer::address).toList();
+        return clients.stream().map(TcpXmppStreamAcceptor::address).toList();
     }
 
     /** Returns the addresses of the component ports. */
     List<InetSocketAddress> components() {
-        return components.stream().map(StreamServer::address).toList();
+        return components.stream().map(TcpXmppStreamAcceptor::address).toList();
     }
 
     /**

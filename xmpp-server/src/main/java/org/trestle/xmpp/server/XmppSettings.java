@@ -6,8 +6,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.admission.HandshakeGate;
-import org.trestle.xmpp.feature.ExternalServices;
+import org.trestle.net.admission.ConcurrentHandshakeLimiter;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.federation.FederationSettings;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.LoginListener;
@@ -37,7 +37,7 @@ public record XmppSettings(
         Supplier<SslContext> componentTls,
         Supplier<? extends Collection<String>> domains,
         SessionLimits limits,
-        ExternalServices services,
+        ExtDiscoServiceProvider services,
         LoginListener logins,
         String version,
         @Nullable FederationSettings federation) {
@@ -62,7 +62,7 @@ public record XmppSettings(
                 componentTls,
                 domains,
                 limits,
-                ExternalServices.NONE,
+                ExtDiscoServiceProvider.NONE,
                 LoginListener.NONE,
                 version,
                 null);
@@ -74,10 +74,10 @@ public record XmppSettings(
     }
 
     /**
-     * Returns a copy of these settings with the given {@link HandshakeGate}, which limits the handshakes on all ports
+     * Returns a copy of these settings with the given {@link ConcurrentHandshakeLimiter}, which limits the handshakes on all ports
      * of the node.
      */
-    public XmppSettings withGate(HandshakeGate gate) {
+    public XmppSettings withGate(ConcurrentHandshakeLimiter gate) {
         ClientSettings gated = new ClientSettings(
                 client.tlsRequired(), client.saslAttempts(), client.limits(), gate, client.proxies());
         return new XmppSettings(

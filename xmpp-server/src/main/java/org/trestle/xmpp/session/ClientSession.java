@@ -10,7 +10,7 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
-import org.trestle.xmpp.endpoint.EndpointOrderingAdapter;
+import org.trestle.xmpp.endpoint.EndpointStanzaSequencerAdapter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
@@ -31,7 +31,7 @@ import org.trestle.xmpp.xml.Element;
 /**
  * The session of one bound resource (RFC 6120 7, RFC 6121 4). It stamps the client's stanzas with its full JID and
  * handles those without a {@code to} address (RFC 6120 10.3). {@link SessionPresence} manages its presence, and
- * {@link StreamManager} lets the client resume it after losing the connection.
+ * {@link StreamManagementOperations} lets the client resume it after losing the connection.
  */
 public final class ClientSession extends Endpoint {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
@@ -42,7 +42,7 @@ public final class ClientSession extends Endpoint {
     private final SessionPresence presenceState;
     private final SessionLifecycle lifecycle;
     private final SessionAttributes attributes = new SessionAttributes();
-    private final StreamManager manager;
+    private final StreamManagementOperations manager;
     private final @Nullable SenderStanzaSequencer order;
     private @Nullable RebindOrderGuard rebindGuard;
     private int pings;
@@ -63,7 +63,7 @@ public final class ClientSession extends Endpoint {
         // never archived.
         this.order = priority() == Priority.ANONYMOUS
                 ? null
-                : new SenderStanzaSequencer(new EndpointOrderingAdapter(this, this::dispatch));
+                : new SenderStanzaSequencer(new EndpointStanzaSequencerAdapter(this, this::dispatch));
     }
 
     SessionContext sessionContext() {
@@ -371,7 +371,7 @@ public final class ClientSession extends Endpoint {
     // The following methods support resumption on a new stream (XEP-0198).
 
     @Override
-    public StreamManager management() {
+    public StreamManagementOperations management() {
         return manager;
     }
 
@@ -434,7 +434,7 @@ public final class ClientSession extends Endpoint {
      * has ended.
      *
      * @param overdue whether to stop waiting; unacknowledged stanzas are then rerouted by
-     *     {@link StreamManager#releaseQueue}
+     *     {@link StreamManagementOperations#releaseQueue}
      */
     public void redirectWhenDrained(Supplier<StreamError> redirect, boolean overdue) {
         onLoop(() -> {

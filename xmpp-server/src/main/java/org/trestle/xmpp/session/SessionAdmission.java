@@ -12,9 +12,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.IpRateLimitKey;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.stanza.StanzaError;
 
@@ -23,7 +23,7 @@ import org.trestle.xmpp.stanza.StanzaError;
  */
 public final class SessionAdmission {
     private final SessionCapacity capacity;
-    private final Budget sessions;
+    private final ResourceBudget sessions;
     private final Map<String, Integer> anonymousByAddress = new ConcurrentHashMap<>();
     private final Map<ClientSession, String> addressBySession = new ConcurrentHashMap<>();
 
@@ -39,7 +39,7 @@ public final class SessionAdmission {
 
     SessionAdmission(SessionCapacity capacity, MeterRegistry registry) {
         this.capacity = capacity;
-        this.sessions = new Budget(Resource.SESSIONS, capacity.sessions(), registry);
+        this.sessions = new ResourceBudget(LimitedResource.SESSIONS, capacity.sessions(), registry);
     }
 
     /** Returns why a new session is refused, or null if there is room for it. */

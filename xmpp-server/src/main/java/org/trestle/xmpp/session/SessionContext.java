@@ -13,4 +13,4 @@ public record SessionContext(
         FailoverRouting failover,
         PresenceRules rules,
         NonzaHandler nonzas,
-        Function<ClientSession, StreamManager> streamManagers) {}
+        Function<ClientSession, StreamManagementOperations> streamManagers) {}

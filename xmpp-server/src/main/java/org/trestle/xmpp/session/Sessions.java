@@ -8,10 +8,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointContext;
@@ -37,13 +37,13 @@ public final class Sessions implements AutoCloseable {
     private final PendingUnbinds unbinds;
     private final SessionContext sessionContext;
     private final EndpointContext context;
-    private final PreSessionStreamHooks features;
-    private final Subscription subscription;
-    private final Subscription accountSubscription;
+    private final StreamNegotiationHooks features;
+    private final ListenerRegistration subscription;
+    private final ListenerRegistration accountSubscription;
     private final SessionSettings settings;
     private final SessionAdmission admission;
     private final AtomicInteger count = new AtomicInteger();
-    private final RecentDeletions deletions = new RecentDeletions();
+    private final RecentAccountDeletions deletions = new RecentAccountDeletions();
     private volatile boolean open = true;
     private volatile @Nullable String redirectHost;
 
@@ -52,7 +52,7 @@ public final class Sessions implements AutoCloseable {
             Endpoints endpoints,
             PendingUnbinds unbinds,
             SessionContext sessionContext,
-            PreSessionStreamHooks features,
+            StreamNegotiationHooks features,
             MeterRegistry registry) {
         this.context = sessionContext.endpoint();
         this.admission = new SessionAdmission(context.limits().capacity(), registry);
@@ -62,9 +62,9 @@ public final class Sessions implements AutoCloseable {
         this.sessionContext = sessionContext;
         this.features = features;
         this.settings = new SessionSettings(cluster.tables(), context.limits());
-        this.subscription = cluster.directory().listen(new Directory.Listener() {
+        this.subscription = cluster.directory().listen(new ClusterSessionDirectory.Listener() {
             @Override
-            public void unbound(Binding binding, Directory.Cause cause) {
+            public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
                 onUnbound(binding, cause);
             }
         });
@@ -211,19 +211,19 @@ public final class Sessions implements AutoCloseable {
         }
     }
 
-    private void onUnbound(Binding binding, Directory.Cause cause) {
+    private void onUnbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         if (!(endpoints.get(binding.session()) instanceof ClientSession session)) {
             return;
         }
         if (session.isHalfClosed()) {
             return; // The session is already closing and has removed the entry itself.
         }
-        if (cause == Directory.Cause.CLOSED) {
+        if (cause == ClusterSessionDirectory.Cause.CLOSED) {
             // A session that ends normally is unregistered before its directory entry is removed. This one is still
             // registered, so an administrator must have removed the entry.
             session.close(
                     StreamError.of(StreamError.Condition.POLICY_VIOLATION, "an administrator has ended this session"));
-        } else if (cause == Directory.Cause.REPLACED) {
+        } else if (cause == ClusterSessionDirectory.Cause.REPLACED) {
             context.meters().conflict();
             // A new session has replaced this one. An infrastructure client, such as the Jitsi focus, gets the stream
             // error reset instead of conflict. Such a client may still be running although it did not answer a ping,

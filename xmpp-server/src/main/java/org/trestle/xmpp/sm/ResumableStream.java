@@ -13,8 +13,8 @@ import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionLifecycle;
-import org.trestle.xmpp.session.SessionWakeup;
-import org.trestle.xmpp.session.StreamManager;
+import org.trestle.xmpp.session.SessionPushWakeupHook;
+import org.trestle.xmpp.session.StreamManagementOperations;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.ConferenceUrlParameters;
@@ -29,7 +29,7 @@ import org.trestle.xmpp.xml.Namespaces;
  * acknowledges them, and lets the session outlive its connection for a limited time. Confined to the session's event
  * loop.
  */
-public final class ResumableStream implements StreamManager, InboundAckTracker.Host {
+public final class ResumableStream implements StreamManagementOperations, InboundAckTracker.Host {
     /**
      * With this many unacknowledged stanzas, an acknowledgement is requested immediately instead of at the next tick.
      */
@@ -38,13 +38,13 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
     private static final int ACK_REQUEST_BYTES = 64 * 1024;
 
     /**
-     * If a client leaves an acknowledgement request unanswered for this long, the {@link SessionWakeup} is notified,
+     * If a client leaves an acknowledgement request unanswered for this long, the {@link SessionPushWakeupHook} is notified,
      * for example to send a push notification. This is much shorter than the timeout that disconnects the client.
      */
     private static final Duration WAKE_AFTER_SILENCE = Duration.ofSeconds(5);
 
     /**
-     * The maximum age of the queued stanzas that are reported to the {@link SessionWakeup}, for example for a push
+     * The maximum age of the queued stanzas that are reported to the {@link SessionPushWakeupHook}, for example for a push
      * notification, when a client stops reading. Older stanzas have already been reported, perhaps by another node.
      */
     private static final Duration WAKE_MAX_AGE = Duration.ofMinutes(1);
@@ -58,11 +58,11 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
     }
 
     private final ClientSession session;
-    private final StreamManagerFactory shared;
+    private final StreamManagementFactory shared;
     private final EndpointContext context;
     private final StreamManagementLimits limits;
     private final UnacknowledgedQueue unacknowledged;
-    private final StreamReplication replication;
+    private final StreamManagementReplication replication;
     private final InboundAckTracker inbound;
 
     private Mode mode;
@@ -70,12 +70,12 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
     private boolean ackRequested;
     private boolean resending;
     private boolean silent;
-    private volatile @Nullable WakeableSessionState sleep;
+    private volatile @Nullable PushHibernatedSessionState sleep;
     private long ackRequestedAtNanos;
     private int detachCount;
     private Timers.@Nullable Timer expiryTimer;
 
-    ResumableStream(ClientSession session, StreamManagerFactory shared) {
+    ResumableStream(ClientSession session, StreamManagementFactory shared) {
         this.session = session;
         this.shared = shared;
         this.context = shared.context();
@@ -100,7 +100,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
     }
 
     @Override
-    public StreamReplication replication() {
+    public StreamManagementReplication replication() {
         return replication;
     }
 
@@ -173,7 +173,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
             }
             return true;
         }
-        WakeableSessionState sleeping = sleep;
+        PushHibernatedSessionState sleeping = sleep;
         shared.wakeup().unread(session, stanza);
         if (sleeping != null) {
             sleeping.queueGrew();
@@ -302,7 +302,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         timeout = resumptionTimeout;
         replication.start();
         if (clientConnected) {
-            WakeableSessionState.end(session);
+            PushHibernatedSessionState.end(session);
             resend();
         } else {
             detach();
@@ -366,7 +366,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         if (sleepTimeout.compareTo(timeout) <= 0 || timeout.compareTo(limits.resumption()) < 0) {
             return timeout;
         }
-        WakeableSessionState sleeping = new WakeableSessionState(this);
+        PushHibernatedSessionState sleeping = new PushHibernatedSessionState(this);
         sleep = sleeping;
         return sleeping.remaining(sleepTimeout, context.timers().now());
     }
@@ -380,7 +380,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         if (session.isSuperseded()) {
             return new ResumeResult.NotNow();
         }
-        if (session.stream() instanceof DetachedStream) {
+        if (session.stream() instanceof DisconnectedPlaceholderStream) {
             inbound.restartResendWindow();
         }
         if (session.isClosed() || !isResumable()) {
@@ -400,7 +400,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         ackRequested = false;
         cancelExpiry();
         sleep = null;
-        WakeableSessionState.end(session);
+        PushHibernatedSessionState.end(session);
         session.attachStream(other);
         resend();
         session.setCsiQueue(null);

@@ -3,7 +3,7 @@ package org.trestle.xmpp.sm;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.session.ClientSession;
 
@@ -29,7 +29,7 @@ final class ResumptionIds {
     }
 
     /** Returns the directory entry of the session with this resumption ID, or null if there is none. */
-    static @Nullable Binding find(Directory directory, BareJid account, String resumptionId) {
+    static @Nullable Binding find(ClusterSessionDirectory directory, BareJid account, String resumptionId) {
         int separator = resumptionId.indexOf(ID_SEPARATOR);
         String owner =
                 separator < 0 ? account.toString() : resumptionId.substring(separator + 1) + '@' + account.domain();

@@ -51,7 +51,7 @@ public sealed interface Stanza permits Message, Presence, Iq {
 
     /** Returns an estimate of the heap that this stanza takes in a queue, in bytes. The value never changes. */
     default int footprint() {
-        return StanzaFootprint.of(this);
+        return StanzaHeapSizeEstimator.of(this);
     }
 
     /** Returns the child elements, parsing them on demand. */

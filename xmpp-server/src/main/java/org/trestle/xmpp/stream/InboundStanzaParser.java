@@ -14,7 +14,7 @@ public final class InboundStanzaParser {
 
     /** Parses an element that must be a stanza. If it is invalid, handles the error and returns null. */
     @Nullable
-    public static Stanza read(StreamCore stream, StanzaReader reader, Token.Child child) {
+    public static Stanza read(StreamLifecycleHandler stream, StanzaReader reader, Token.Child child) {
         StanzaParseResult reading = reader.read(child);
         if (reading instanceof StanzaParseResult.Valid valid) {
             stream.count(Event.STANZA_RECEIVED);

@@ -1,6 +1,6 @@
 package org.trestle.xmpp.stream;
 
-import org.trestle.net.EventCounters;
+import org.trestle.net.EnumMetricCounters;
 
 /** Counts the events on the streams of one listener, for metrics. Thread-safe. */
 public final class StreamCounters {
@@ -26,7 +26,7 @@ public final class StreamCounters {
         INTERNAL_ERROR
     }
 
-    private final EventCounters<Event> counts = new EventCounters<>(Event.class);
+    private final EnumMetricCounters<Event> counts = new EnumMetricCounters<>(Event.class);
 
     public void count(Event event) {
         counts.count(event);

@@ -2,7 +2,7 @@ package org.trestle.xmpp.stream;
 
 import io.netty.channel.WriteBufferWaterMark;
 import java.time.Duration;
-import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.xmpp.xml.XmlLimits;
 
 /**
@@ -34,7 +34,7 @@ public record StreamLimits(
         int writeLowWater,
         int writeHighWater,
         int maxWaiting,
-        BufferBudgets buffers) {
+        ConnectionResourceBudgets buffers) {
 
     /** The default limits. */
     public static final StreamLimits DEFAULT = new StreamLimits(
@@ -75,7 +75,7 @@ public record StreamLimits(
                 writeLowWater,
                 writeHighWater,
                 maxWaiting,
-                BufferBudgets.standalone());
+                ConnectionResourceBudgets.standalone());
     }
 
     public StreamLimits {

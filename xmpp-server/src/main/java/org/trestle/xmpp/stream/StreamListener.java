@@ -48,7 +48,7 @@ public interface StreamListener {
     }
 
     /** Returns the stream management state, or null if this stream does not support stream management. */
-    default @Nullable StreamManagement management() {
+    default @Nullable StreamManagementCallbacks management() {
         return null;
     }
 

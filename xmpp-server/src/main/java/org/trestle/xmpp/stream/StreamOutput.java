@@ -36,13 +36,13 @@ final class StreamOutput {
      * acknowledgement therefore goes through {@code stream}, which sends nothing once it has ended, and not directly to
      * the transport.
      */
-    void sendFinalAcknowledgement(StreamCore stream) {
+    void sendFinalAcknowledgement(StreamLifecycleHandler stream) {
         StreamListener listener = stream.listener();
-        StreamManagement management = listener == null ? null : listener.management();
+        StreamManagementCallbacks management = listener == null ? null : listener.management();
         if (management != null && management.isEnabled()) {
             management.ending();
             if (!stream.endedByPeer()) {
-                stream.sendXml(StreamXml.acknowledgement(management.handled()));
+                stream.sendXml(StreamLevelXmlBuilder.acknowledgement(management.handled()));
             }
         }
     }

@@ -11,7 +11,7 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Token;
 
 /**
- * The transport of one stream. It passes the peer's elements to {@link StreamCore#receive} and frames the server's
+ * The transport of one stream. It passes the peer's elements to {@link StreamLifecycleHandler#receive} and frames the server's
  * output. TCP uses a single XML document (RFC 6120 4), and WebSocket uses one document per element (RFC 7395). All
  * methods except {@link #loop}, {@link #peer} and {@link #security} must be called on the event loop.
  */
@@ -33,7 +33,7 @@ public interface StreamTransport {
      * declarations, so that the element is a complete XML document.
      */
     default void sendFeatures(List<Element> features) {
-        sendXml(StreamXml.standalone(StreamXml.features(features)));
+        sendXml(StreamLevelXmlBuilder.standalone(StreamLevelXmlBuilder.features(features)));
     }
 
     /** Sends an element that declares its own namespace. */
@@ -42,7 +42,7 @@ public interface StreamTransport {
     void send(Stanza stanza);
 
     /** Reports socket writes to this listener; see {@link XmppStream#watch}. */
-    default void watch(WriteListener watch) {}
+    default void watch(StanzaWrittenListener watch) {}
 
     /**
      * Reports the memory of the buffers to this listener; see {@link XmppStream#watchBuffers}. Only called while the
@@ -72,7 +72,7 @@ public interface StreamTransport {
     void discard();
 
     /**
-     * Whether the peer reads fast enough. If it does not, {@link StreamCore#writableAgain} is called when it has
+     * Whether the peer reads fast enough. If it does not, {@link StreamLifecycleHandler#writableAgain} is called when it has
      * caught up.
      */
     boolean writable();

@@ -48,7 +48,7 @@ public interface XmppStream {
     boolean send(Stanza stanza);
 
     /** Reports socket writes to {@code watch} from now on. Only TCP streams report them. */
-    default void watch(WriteListener watch) {}
+    default void watch(StanzaWrittenListener watch) {}
 
     /** Reports the memory of this stream's buffers to {@code watch} from now on. It replaces any previous listener. */
     default void watchBuffers(BufferUsageListener watch) {}

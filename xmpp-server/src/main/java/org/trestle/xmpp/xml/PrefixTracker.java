@@ -204,7 +204,7 @@ final class PrefixTracker {
             return header.get(found).namespace;
         }
         int at = (found - header.size()) * FIELDS;
-        return CommonNames.text(in, base + inner[at + 2], base + inner[at + 3]);
+        return InternedXmlNames.text(in, base + inner[at + 2], base + inner[at + 3]);
     }
 
     /**

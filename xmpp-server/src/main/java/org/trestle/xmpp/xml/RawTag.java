@@ -202,16 +202,16 @@ final class RawTag {
     }
 
     String value(int i) {
-        return CommonNames.text(in, values[i], valueEnds[i]);
+        return InternedXmlNames.text(in, values[i], valueEnds[i]);
     }
 
     /** Returns the local name of attribute {@code i}. */
     String local(int i) {
-        return CommonNames.of(in, colons[i] < 0 ? names[i] : colons[i] + 1, nameEnds[i]);
+        return InternedXmlNames.of(in, colons[i] < 0 ? names[i] : colons[i] + 1, nameEnds[i]);
     }
 
     /** Returns the local name of the element. */
     String local() {
-        return CommonNames.of(in, colon < 0 ? nameFrom : colon + 1, nameTo);
+        return InternedXmlNames.of(in, colon < 0 ? nameFrom : colon + 1, nameTo);
     }
 }

@@ -23,7 +23,7 @@ final class TopLevelElementScanner {
     private XmlLimits limits;
     private final PrefixTracker prefixes;
     /** The temporary state for scanning the current element. Null between elements. */
-    private @Nullable ScanWorkspace workspace;
+    private @Nullable PooledScannerState workspace;
 
     private byte[] streamName = NO_CONTENT;
     private boolean emptyHeader;
@@ -84,9 +84,9 @@ final class TopLevelElementScanner {
         prefixes.leaveChild();
     }
 
-    private ScanWorkspace workspace() {
+    private PooledScannerState workspace() {
         if (workspace == null) {
-            workspace = ScanWorkspace.borrow(limits);
+            workspace = PooledScannerState.borrow(limits);
         }
         return workspace;
     }
@@ -142,7 +142,7 @@ final class TopLevelElementScanner {
 
     /** Advances to the next tag or CDATA section. Returns false if more bytes are needed. */
     private boolean scanText(byte[] in, int base, int stop) {
-        int i = ContentScanner.text(in, base + at, stop);
+        int i = CharacterDataScanner.text(in, base + at, stop);
         at = i - base;
         return i < stop && in[i] == '<' && scanMarkup(in, base, stop);
     }
@@ -178,9 +178,9 @@ final class TopLevelElementScanner {
     }
 
     private boolean scanCdata(byte[] in, int base, int stop) {
-        int i = ContentScanner.cdata(in, base + at, stop);
-        boolean whole = ContentScanner.isCdataEnd(in, i, stop);
-        at = (whole ? i + ContentScanner.CDATA_END : i) - base;
+        int i = CharacterDataScanner.cdata(in, base + at, stop);
+        boolean whole = CharacterDataScanner.isCdataEnd(in, i, stop);
+        at = (whole ? i + CharacterDataScanner.CDATA_END : i) - base;
         return whole;
     }
 

@@ -23,10 +23,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.trestle.edge.protocol.EdgeReport.Activity;
+import org.trestle.edge.protocol.EdgeStatusReport.Activity;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.Revocation;
-import org.trestle.turn.credentials.SharedKey;
+import org.trestle.turn.credentials.TurnRestSharedSecret;
 
 final class ControlCodecTest {
     private static final InetSocketAddress CLIENT = new InetSocketAddress("198.51.100.7", 65_000);
@@ -48,19 +48,19 @@ final class ControlCodecTest {
                     new CredentialSnapshot(
                             Map.of(),
                             List.of(
-                                    new SharedKey(1, "old", Instant.EPOCH, Instant.EPOCH),
-                                    new SharedKey(2, "new", Instant.EPOCH, null)),
+                                    new TurnRestSharedSecret(1, "old", Instant.EPOCH, Instant.EPOCH),
+                                    new TurnRestSharedSecret(2, "new", Instant.EPOCH, null)),
                             Map.of("pseudonym", new Revocation(4, 2))))),
             new ControlMessage.Open(
                     new TunnelTicket(1, -2), PublicPort.HTTP, CLIENT, new InetSocketAddress("2001:db8::5", 80)),
             new ControlMessage.Decline(new TunnelTicket(1, -2)),
             new ControlMessage.StatusRequest(true),
-            new ControlMessage.Status(new EdgeReport(
+            new ControlMessage.Status(new EdgeStatusReport(
                     List.of(ACTIVITY),
                     List.of(),
                     List.of(ACTIVITY, ACTIVITY),
                     Map.of("open", 1L),
-                    new EdgeReport.RelayState(
+                    new EdgeStatusReport.RelayState(
                             true,
                             Map.of("udp", 2L),
                             3,
@@ -68,7 +68,7 @@ final class ControlCodecTest {
                             List.of(2),
                             List.of(ACTIVITY),
                             "expired",
-                            List.of(new EdgeReport.RelayRefusals(ACTIVITY, "why"))),
+                            List.of(new EdgeStatusReport.RelayRefusals(ACTIVITY, "why"))),
                     List.of("a line"))),
             new ControlMessage.Revoke());
 

@@ -14,11 +14,11 @@ import org.trestle.net.peer.ConnectionPeer;
 public final class BusyGate {
     private final Semaphore enqueued = new Semaphore(0);
     private final CompletableFuture<Void> work = new CompletableFuture<>();
-    private final List<Handshake> fillers = new ArrayList<>();
+    private final List<LoginHandshakePermit> fillers = new ArrayList<>();
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
-    public final HandshakeGate gate =
-            new HandshakeGate(new HandshakeLimits(1, 10, 1, 100), address -> false, this::nanos, registry);
+    public final ConcurrentHandshakeLimiter gate =
+            new ConcurrentHandshakeLimiter(new HandshakeLimits(1, 10, 1, 100), address -> false, this::nanos, registry);
 
     /** The gate reads its clock on each request and on each sweep of a queue that is not empty. */
     private long nanos() {
@@ -38,7 +38,7 @@ public final class BusyGate {
 
     /** Empties the queue, but keeps the slot. */
     public void emptyQueue() {
-        fillers.forEach(Handshake::finish);
+        fillers.forEach(LoginHandshakePermit::finish);
     }
 
     /** Waits until a client has taken the place in the queue, then frees the slot. */

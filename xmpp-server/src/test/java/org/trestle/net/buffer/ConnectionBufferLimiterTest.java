@@ -17,7 +17,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class ConnectionBufferLimiterTest {
-    private final BufferBudgets budgets = BufferBudgets.of(100_000, 1 << 20, 10, new SimpleMeterRegistry());
+    private final ConnectionResourceBudgets budgets =
+            ConnectionResourceBudgets.of(100_000, 1 << 20, 10, new SimpleMeterRegistry());
 
     /** A connection whose peer never reads. */
     private static final class StalledChannel extends EmbeddedChannel {

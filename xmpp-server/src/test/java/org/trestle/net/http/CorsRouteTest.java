@@ -28,8 +28,8 @@ final class CorsRouteTest {
         }
 
         @Override
-        public CompletionStage<HttpAnswer> answer(HttpRequest request) {
-            return HttpRoute.now(HttpAnswer.of(HttpResponseStatus.OK, "text/plain", request.method()));
+        public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
+            return HttpRoute.now(HttpRouteResponse.of(HttpResponseStatus.OK, "text/plain", request.method()));
         }
 
         @Override
@@ -59,22 +59,22 @@ final class CorsRouteTest {
                 new CompletableFuture<>());
     }
 
-    private static HttpAnswer answer(List<String> origins, HttpRequest request) {
+    private static HttpRouteResponse answer(List<String> origins, HttpRequest request) {
         return new CorsRoute(ROUTE, origins)
                 .answer(request)
                 .toCompletableFuture()
                 .join();
     }
 
-    private static @Nullable String header(HttpAnswer answer, String name) {
+    private static @Nullable String header(HttpRouteResponse answer, String name) {
         return answer.headers().stream()
                 .filter(line -> name.equalsIgnoreCase(line.name().toString()))
-                .map(HttpAnswer.Header::value)
+                .map(HttpRouteResponse.Header::value)
                 .findFirst()
                 .orElse(null);
     }
 
-    private static @Nullable HttpAnswer refusal(List<String> origins, HttpRequest request) {
+    private static @Nullable HttpRouteResponse refusal(List<String> origins, HttpRequest request) {
         HttpRoute.WebSocket socket = new CorsRoute(ROUTE, origins).webSocket();
         assertNotNull(socket);
         return socket.opener().refusal(request);
@@ -83,7 +83,7 @@ final class CorsRouteTest {
     @Test
     void wildcardAllowsEveryOrigin() {
         HttpRequest request = request("POST", "https://elsewhere.example");
-        HttpAnswer answer = answer(List.of("*"), request);
+        HttpRouteResponse answer = answer(List.of("*"), request);
         assertEquals("*", header(answer, ALLOWED));
         assertNull(header(answer, "Vary"));
         assertEquals("POST", new String(answer.content()));
@@ -94,7 +94,7 @@ final class CorsRouteTest {
     @ValueSource(strings = {"https://Meet.example.com", "https://node1.example.com:8443"})
     void allowsListedAndOwnOrigins(String origin) {
         List<String> origins = List.of("https://meet.example.com");
-        HttpAnswer answer = answer(origins, request("GET", origin));
+        HttpRouteResponse answer = answer(origins, request("GET", origin));
         assertEquals(origin, header(answer, ALLOWED));
         assertEquals("Origin", header(answer, "Vary"));
         assertNull(refusal(origins, request("GET", origin)));
@@ -111,7 +111,7 @@ final class CorsRouteTest {
     void refusesOtherOrigins(String origin) {
         List<String> origins = List.of("https://meet.example.com");
         for (String method : List.of("GET", "POST", "OPTIONS")) {
-            HttpAnswer answer = answer(origins, request(method, origin));
+            HttpRouteResponse answer = answer(origins, request(method, origin));
             assertEquals(HttpResponseStatus.FORBIDDEN, answer.status());
             assertNull(header(answer, ALLOWED));
         }
@@ -120,7 +120,7 @@ final class CorsRouteTest {
 
     @Test
     void answersPreflightRequests() {
-        HttpAnswer answer = answer(List.of("*"), request("OPTIONS", "https://elsewhere.example"));
+        HttpRouteResponse answer = answer(List.of("*"), request("OPTIONS", "https://elsewhere.example"));
         assertEquals(HttpResponseStatus.NO_CONTENT, answer.status());
         assertEquals("*", header(answer, ALLOWED));
         assertEquals("GET, POST", header(answer, "Access-Control-Allow-Methods"));
@@ -129,7 +129,7 @@ final class CorsRouteTest {
 
     @Test
     void allowsRequestsWithoutAnOrigin() {
-        HttpAnswer answer = answer(List.of("https://meet.example.com"), request("GET", null));
+        HttpRouteResponse answer = answer(List.of("https://meet.example.com"), request("GET", null));
         assertEquals(HttpResponseStatus.OK, answer.status());
         assertNull(header(answer, ALLOWED));
     }

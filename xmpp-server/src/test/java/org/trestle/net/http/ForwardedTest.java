@@ -19,10 +19,10 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.trestle.net.Admission;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.net.port.DetectionLimits;
+import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
 
 /** Checks which address and protocol count for a request that arrives through proxies. */
@@ -51,7 +51,7 @@ final class ForwardedTest {
                             List.of(server),
                             "the port",
                             new ProxyProtocol("the option", address -> false, proxies),
-                            DetectionLimits.DEFAULT))
+                            ProtocolDetectionLimits.DEFAULT))
             .toCompletableFuture()
             .join();
 
@@ -67,8 +67,8 @@ final class ForwardedTest {
         }
 
         @Override
-        public CompletionStage<HttpAnswer> answer(HttpRequest request) {
-            return HttpRoute.now(HttpAnswer.of(
+        public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
+            return HttpRoute.now(HttpRouteResponse.of(
                     HttpResponseStatus.OK,
                     "text/plain",
                     request.client().getAddress().getHostAddress() + " " + request.secure()));
@@ -165,8 +165,8 @@ final class ForwardedTest {
         }
         assertEquals("429", get("", "X-Forwarded-For: 203.0.113.7\r\n"));
         assertEquals("203.0.113.8 false", get("", "X-Forwarded-For: 203.0.113.8\r\n"));
-        assertEquals(0, server.arrivals().total(Admission.Event.DISPLACED));
-        assertEquals(0, port.arrivals().total(Admission.Event.DISPLACED));
+        assertEquals(0, server.arrivals().total(ListenerConnectionLimiter.Event.DISPLACED));
+        assertEquals(0, port.arrivals().total(ListenerConnectionLimiter.Event.DISPLACED));
     }
 
     @Test

@@ -28,16 +28,16 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.trestle.cluster.budget.Budget;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.net.NettyTransportSelector;
-import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.net.port.DetectionLimits;
-import org.trestle.net.port.PortService;
+import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
+import org.trestle.net.port.SharedPortProtocol;
 
 /** Clients that do not read their responses or do not finish their requests, on a real port. */
 @Timeout(60)
@@ -51,7 +51,7 @@ final class HttpBuffersTest {
 
     private final EventLoopGroup loops = NettyTransportSelector.group(2, "buffers-test");
     private final MeterRegistry registry = new SimpleMeterRegistry();
-    private final BufferBudgets budgets = BufferBudgets.of(256 * 1024, 20 << 20, 12, registry);
+    private final ConnectionResourceBudgets budgets = ConnectionResourceBudgets.of(256 * 1024, 20 << 20, 12, registry);
     private final List<Socket> sockets = new ArrayList<>();
     private HttpServer server;
     private SharedPort port;
@@ -68,11 +68,11 @@ final class HttpBuffersTest {
         }
 
         @Override
-        public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
             if (request.parameter("operator") != null) {
                 request.reserve().run();
             }
-            return HttpRoute.now(HttpAnswer.of(
+            return HttpRoute.now(HttpRouteResponse.of(
                     HttpResponseStatus.OK, "text/plain", request.path().equals("/large") ? LARGE : new byte[0]));
         }
 
@@ -95,7 +95,11 @@ final class HttpBuffersTest {
                         loops,
                         new InetSocketAddress("127.0.0.1", 0),
                         new SharedPort.Settings(
-                                List.of(server), "the port", ProxyProtocol.none(), DetectionLimits.DEFAULT, budgets))
+                                List.of(server),
+                                "the port",
+                                ProxyProtocol.none(),
+                                ProtocolDetectionLimits.DEFAULT,
+                                budgets))
                 .toCompletableFuture()
                 .join();
     }
@@ -109,7 +113,7 @@ final class HttpBuffersTest {
                         + budgets.output().used()
                         + budgets.httpConnections().used()
                 == 0);
-        assertEquals(0, server.counters().total(HttpEvent.INTERNAL_ERROR));
+        assertEquals(0, server.counters().total(HttpMetricEvent.INTERNAL_ERROR));
         server.close();
         loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
@@ -146,9 +150,9 @@ final class HttpBuffersTest {
         return head.substring(9, 12);
     }
 
-    private double shed(Resource resource) {
-        return registry.get(Budget.REFUSED_METER)
-                .tag(Budget.TAG, resource.id())
+    private double shed(LimitedResource resource) {
+        return registry.get(ResourceBudget.REFUSED_METER)
+                .tag(ResourceBudget.TAG, resource.id())
                 .counter()
                 .count();
     }
@@ -158,7 +162,7 @@ final class HttpBuffersTest {
         Socket socket = send(get("/large", "").repeat(5));
         for (int answered = 1; answered <= 5; answered++) {
             assertEquals("200", status(socket));
-            assertEquals(answered, server.counters().total(HttpEvent.REQUEST));
+            assertEquals(answered, server.counters().total(HttpMetricEvent.REQUEST));
             socket.getInputStream().skipNBytes(LARGE.length);
         }
     }
@@ -178,7 +182,7 @@ final class HttpBuffersTest {
         for (int i = 0; i < 4; i++) {
             send(get("/large", ""));
         }
-        await(() -> shed(Resource.UNREAD_RESPONSES) == 3 && server.connections() == 2);
+        await(() -> shed(LimitedResource.UNREAD_RESPONSES) == 3 && server.connections() == 2);
         operator.getInputStream().skipNBytes(LARGE.length);
     }
 
@@ -187,7 +191,7 @@ final class HttpBuffersTest {
         for (int i = 0; i < 8; i++) {
             send("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 100000\r\n\r\n" + "a".repeat(30_000));
         }
-        await(() -> shed(Resource.INPUT_BUFFERS) >= 4);
+        await(() -> shed(LimitedResource.INPUT_BUFFERS) >= 4);
         assertEquals("200", status(send(get("/", ""))));
     }
 
@@ -199,14 +203,14 @@ final class HttpBuffersTest {
         };
         stalled.freezeTime();
         ConnectionBufferLimiter.install(stalled, budgets);
-        server.takeOver(stalled, new PortService.Caller(true, ConnectionPeer.direct(port.address())));
+        server.takeOver(stalled, new SharedPortProtocol.Caller(true, ConnectionPeer.direct(port.address())));
         stalled.writeInbound(Unpooled.copiedBuffer(get("/", "Connection: close\r\n"), StandardCharsets.US_ASCII));
         assertTrue(stalled.isOpen());
         stalled.advanceTimeBy(5, TimeUnit.MINUTES);
         stalled.runScheduledPendingTasks();
         stalled.runPendingTasks();
         assertFalse(stalled.isOpen());
-        assertEquals(1, server.counters().total(HttpEvent.TIMED_OUT));
+        assertEquals(1, server.counters().total(HttpMetricEvent.TIMED_OUT));
     }
 
     @Test
@@ -219,7 +223,7 @@ final class HttpBuffersTest {
 
     @Test
     void refusesMalformedHeadsWithoutInternalError() throws Exception {
-        assertEquals("431", status(send(get("/", "a:\r\n".repeat(LimitedHeaders.MAX_FIELDS)))));
+        assertEquals("431", status(send(get("/", "a:\r\n".repeat(CountLimitedHttpHeaders.MAX_FIELDS)))));
         assertEquals("400", status(send(get("/", UPGRADE))));
         assertEquals("400", status(send("GET / HTTP/1.1\r\nHost: [..]\r\n\r\n")));
     }
@@ -249,6 +253,6 @@ final class HttpBuffersTest {
             String frame = "\u0001\u00fe\u00ea\u0060\0\0\0\0" + "a".repeat(60_000 - i % 2);
             webSocket().getOutputStream().write(frame.getBytes(StandardCharsets.ISO_8859_1));
         }
-        await(() -> shed(Resource.INPUT_BUFFERS) >= 4 && server.connections() <= 4);
+        await(() -> shed(LimitedResource.INPUT_BUFFERS) >= 4 && server.connections() <= 4);
     }
 }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.net.port.DetectionLimits;
+import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
 
 /** Sends raw requests to a real port. */
@@ -37,7 +37,7 @@ final class HttpServerTest {
     private static final int CONTENT = 1000;
 
     private final EventLoopGroup loops = NettyTransportSelector.group(2, "http-test");
-    private final CompletableFuture<HttpAnswer> late = new CompletableFuture<>();
+    private final CompletableFuture<HttpRouteResponse> late = new CompletableFuture<>();
     private final CompletableFuture<HttpRequest> waits = new CompletableFuture<>();
 
     private HttpServer server = server(HttpLimits.DEFAULT);
@@ -56,13 +56,13 @@ final class HttpServerTest {
         }
 
         @Override
-        public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
             if (request.path().equals("/late")) {
                 waits.complete(request);
                 return late;
             }
             if (request.path().equals("/kept")) {
-                return HttpRoute.now(HttpAnswer.empty(HttpResponseStatus.NOT_MODIFIED));
+                return HttpRoute.now(HttpRouteResponse.empty(HttpResponseStatus.NOT_MODIFIED));
             }
             if (request.path().equals("/mistake")) {
                 throw new IllegalStateException("an internal error");
@@ -70,7 +70,7 @@ final class HttpServerTest {
             String words = request.method() + " " + request.path() + " " + request.query() + " "
                     + request.client().getAddress().getHostAddress() + " " + request.secure() + " "
                     + request.content().length;
-            return HttpRoute.now(HttpAnswer.of(HttpResponseStatus.OK, "text/plain", words));
+            return HttpRoute.now(HttpRouteResponse.of(HttpResponseStatus.OK, "text/plain", words));
         }
 
         @Override
@@ -101,7 +101,7 @@ final class HttpServerTest {
                         loops,
                         new InetSocketAddress("127.0.0.1", 0),
                         new SharedPort.Settings(
-                                List.of(server), "the port", ProxyProtocol.none(), DetectionLimits.DEFAULT))
+                                List.of(server), "the port", ProxyProtocol.none(), ProtocolDetectionLimits.DEFAULT))
                 .toCompletableFuture()
                 .get(10, TimeUnit.SECONDS);
     }
@@ -166,14 +166,14 @@ final class HttpServerTest {
             assertEquals(1, server.unanswered());
         }
         waits.join().disconnected().get(20, TimeUnit.SECONDS);
-        late.complete(HttpAnswer.empty(HttpResponseStatus.OK));
+        late.complete(HttpRouteResponse.empty(HttpResponseStatus.OK));
         assertEquals(0, server.unanswered());
     }
 
     @Test
     void answersComeInTheOrderOfRequests() throws Exception {
         loops.schedule(
-                () -> late.complete(HttpAnswer.of(HttpResponseStatus.OK, "text/plain", "at last")),
+                () -> late.complete(HttpRouteResponse.of(HttpResponseStatus.OK, "text/plain", "at last")),
                 200,
                 TimeUnit.MILLISECONDS);
         String answers = exchange(get("/late") + get("/next", LAST));
@@ -227,7 +227,7 @@ final class HttpServerTest {
         listen();
         assertEquals("408", status(exchange("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nabc")));
         assertEquals("200", status(exchange(get("/")))); // The connection is idle, and is closed.
-        assertEquals(1, server.counters().total(HttpEvent.TIMED_OUT));
+        assertEquals(1, server.counters().total(HttpMetricEvent.TIMED_OUT));
     }
 
     @Test

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.List;
 
 /** An ACME client that has no certificate until the first renewal. */
-public final class FakeAcme implements AcmeControl {
+public final class FakeAcme implements AcmeAdminOperations {
     private static final List<String> NAMES = List.of("example.com", "xmpp1.example.com");
     private static final Instant EXPIRY = Instant.parse("2027-02-19T15:30:00Z");
 

@@ -108,13 +108,13 @@ final class BackupCipherTest {
 
     @Test
     void comparesVersionNumbers() {
-        assertTrue(BackupVersions.isNewer("0.10.0", "0.9.3-SNAPSHOT"));
-        assertFalse(BackupVersions.isNewer("0.1.0", "0.1.0-SNAPSHOT"));
-        assertFalse(BackupVersions.isNewer("0.1.9", "1.0.0"));
-        assertFalse(BackupVersions.isNewer("development", "0.1.0"));
+        assertTrue(BackupVersionCheck.isNewer("0.10.0", "0.9.3-SNAPSHOT"));
+        assertFalse(BackupVersionCheck.isNewer("0.1.0", "0.1.0-SNAPSHOT"));
+        assertFalse(BackupVersionCheck.isNewer("0.1.9", "1.0.0"));
+        assertFalse(BackupVersionCheck.isNewer("development", "0.1.0"));
         assertEquals(
                 "it was written by Trestle 99.0.0, and this is 0.1.0; install that version or a later one",
-                assertThrows(UnusableFileException.class, () -> BackupVersions.check("99.0.0", "0.1.0"))
+                assertThrows(UnusableFileException.class, () -> BackupVersionCheck.check("99.0.0", "0.1.0"))
                         .getMessage());
     }
 }

@@ -82,7 +82,7 @@ final class BackupTest {
     }
 
     private int rollBack(byte[] file, boolean running, Set<String> guests) throws IOException, ConsoleException {
-        ChunkedChange change = new ChunkedChange(tables, running, () -> {});
+        ChunkedTableChange change = new ChunkedTableChange(tables, running, () -> {});
         new BackupDiff(tables.image(), running, guests::contains, change::add).find(open(file));
         int total = change.total();
         if (total > 0) {

@@ -61,7 +61,7 @@ public final class TestBackup {
     /** Runs one round of a rollback, or of a restore if {@code running} is false, and returns the number of writes. */
     public int apply(Tables tables, boolean running) throws IOException, ConsoleException {
         ByteArrayInputStream in = new ByteArrayInputStream(file);
-        ChunkedChange change = new ChunkedChange(tables, running, () -> {});
+        ChunkedTableChange change = new ChunkedTableChange(tables, running, () -> {});
         BackupDiff differences = new BackupDiff(tables.image(), running, account -> false, change::add);
         differences.find(new BackupReader(in, BackupCipher.read(new DataInputStream(in), PASSPHRASE)));
         if (change.total() > 0) {

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.node.dns.ExpectedRecords.Node;
 import org.trestle.node.settings.LocalDnsSettings;
@@ -26,21 +26,21 @@ final class DnsLinterTest {
             0,
             8443);
 
-    private static List<Finding> findings(FakeZones zones) {
+    private static List<DiagnosticFinding> findings(FakeZones zones) {
         return findings(SITE, zones);
     }
 
-    private static List<Finding> findings(ClusterTopology site, FakeZones zones) {
+    private static List<DiagnosticFinding> findings(ClusterTopology site, FakeZones zones) {
         DnsResolver resolver = zones.resolver(() -> LocalDnsSettings.SYSTEM_DEFAULT);
-        ResolverReplies survey = ResolverReplies.of(resolver, ExpectedRecords.services(site))
+        SrvRepliesByResolver survey = SrvRepliesByResolver.of(resolver, ExpectedRecords.services(site))
                 .toCompletableFuture()
                 .join();
-        Map<String, Set<InetAddress>> nodes = ClusterTopologySource.addresses(site, resolver);
+        Map<String, Set<InetAddress>> nodes = ClusterDnsTopologyProvider.addresses(site, resolver);
         return DnsLinter.findings(survey, ExpectedRecords.lines(site), nodes);
     }
 
-    private static void only(FakeZones zones, Set<DiagnosedFunction> stops, String... parts) {
-        List<Finding> found = findings(zones);
+    private static void only(FakeZones zones, Set<HealthCheckCategory> stops, String... parts) {
+        List<DiagnosticFinding> found = findings(zones);
         assertEquals(1, found.size(), () -> found.toString());
         assertEquals(stops, found.get(0).stops());
         for (String part : parts) {
@@ -58,7 +58,7 @@ final class DnsLinterTest {
     void recordsThatAreMissing() {
         only(
                 new FakeZones().server("10.0.0.53", FakeZones.correctZone("_xmpp-component.*", "")),
-                Set.of(DiagnosedFunction.BRIDGES),
+                Set.of(HealthCheckCategory.BRIDGES),
                 "_xmpp-component._tcp.example.com has no SRV record: the resolver 10.0.0.53 says NXDOMAIN",
                 "300 IN SRV  0 1 5223 xmpp3.example.com.");
     }
@@ -96,9 +96,10 @@ final class DnsLinterTest {
 
     @Test
     void onlyWrongPorts() {
-        List<Finding> found = findings(new FakeZones().server("10.0.0.53", FakeZones.correctZone(" 5222 ", " 5209 ")));
+        List<DiagnosticFinding> found =
+                findings(new FakeZones().server("10.0.0.53", FakeZones.correctZone(" 5222 ", " 5209 ")));
         assertEquals(3, found.size());
-        found.forEach(each -> assertEquals(Set.of(DiagnosedFunction.LOGINS), each.stops()));
+        found.forEach(each -> assertEquals(Set.of(HealthCheckCategory.LOGINS), each.stops()));
     }
 
     @Test

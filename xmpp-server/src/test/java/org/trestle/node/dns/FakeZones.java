@@ -13,9 +13,9 @@ import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.sessions.ClusterQuery;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.LocalDnsSettings;
 import org.trestle.node.settings.LocalNodeSettingsManager;
-import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.xbill.DNS.EDNSOption;
 import org.xbill.DNS.Flags;
@@ -102,10 +102,11 @@ public final class FakeZones {
     }
 
     /** Returns the command dependencies of a node that uses these resolvers and answers other nodes' checks. */
-    public DnsCommands.Dependencies node(Cluster cluster, SharedSettings settings, LocalNodeSettingsManager changes) {
+    public DnsCommands.Dependencies node(
+            Cluster cluster, ClusterWideSettingsStore settings, LocalNodeSettingsManager changes) {
         DnsResolver resolver = resolver(() -> changes.current().dns());
         NodeConfig.Listen listen = new NodeConfig.Listen("0.0.0.0", 5222, 5223, 5290, 8443, 0, 0, 5269);
-        ClusterTopologySource sites = new ClusterTopologySource(cluster, settings, listen, List::of);
+        ClusterDnsTopologyProvider sites = new ClusterDnsTopologyProvider(cluster, settings, listen, List::of);
         DnsCheck check = new DnsCheck(sites, resolver, new ClusterQuery(cluster), Runnable::run);
         return new DnsCommands.Dependencies(changes, resolver, sites, check, () -> false);
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.node.dns.ExpectedRecords.Node;
 import org.trestle.node.settings.LocalDnsSettings;
@@ -115,11 +115,11 @@ final class RealServerTest {
 
     @Test
     void parsesItsResponses() {
-        ResolverReplies survey = ResolverReplies.of(resolver, ExpectedRecords.services(SITE))
+        SrvRepliesByResolver survey = SrvRepliesByResolver.of(resolver, ExpectedRecords.services(SITE))
                 .toCompletableFuture()
                 .join();
-        List<Finding> found = DnsLinter.findings(
-                survey, ExpectedRecords.lines(SITE), ClusterTopologySource.addresses(SITE, resolver));
+        List<DiagnosticFinding> found = DnsLinter.findings(
+                survey, ExpectedRecords.lines(SITE), ClusterDnsTopologyProvider.addresses(SITE, resolver));
         assertEquals(2, found.size(), found::toString);
         assertTrue(found.get(0).description().contains("alias.example.com) names an alias (CNAME)"), found::toString);
         assertTrue(

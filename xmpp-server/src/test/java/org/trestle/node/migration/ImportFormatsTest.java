@@ -19,9 +19,9 @@ import java.util.function.UnaryOperator;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.trestle.node.migration.source.DamagedInputException;
-import org.trestle.node.migration.source.ImportElements;
 import org.trestle.node.migration.source.ImportSink;
 import org.trestle.node.migration.source.ImportSource;
+import org.trestle.node.migration.source.ImportXmlElements;
 import org.trestle.node.migration.source.InputFiles;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Terminal;
@@ -56,8 +56,8 @@ final class ImportFormatsTest {
 
     private static final List<String> EXPECTED = List.of(
             "account [alice@example.com, pä&ss, []]",
-            "contact [alice@example.com, " + ImportElements.rosterItem("bob@example.com", "Bób", "to", false, List.of())
-                    + "]");
+            "contact [alice@example.com, "
+                    + ImportXmlElements.rosterItem("bob@example.com", "Bób", "to", false, List.of()) + "]");
 
     private final Map<String, byte[]> files = new TreeMap<>();
 

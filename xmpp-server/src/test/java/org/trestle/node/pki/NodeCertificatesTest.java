@@ -25,12 +25,12 @@ import org.trestle.net.SniKeyManager;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.node.config.ConfigFile;
 import org.trestle.node.config.NodeConfig;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.LocalNodeSettings;
-import org.trestle.node.settings.SharedSettings;
 
 final class NodeCertificatesTest {
-    private final SharedSettings settings = new SharedSettings(new LocalTables());
+    private final ClusterWideSettingsStore settings = new ClusterWideSettingsStore(new LocalTables());
 
     @TempDir
     Path data;
@@ -88,7 +88,7 @@ final class NodeCertificatesTest {
     void internalDomainKeepsTheSelfSignedCertificateAndAPodNameRaisesNoAlarm() throws Exception {
         TestCa ca = TestCa.root("Root").intermediate("Issuer");
         TestCa.Issued leaf = ca.issue(new TestCa.CertificateSpec("CN=issued", "example.com"));
-        ServerIdentity issued = IdentityFiles.read(
+        ServerIdentity issued = TlsIdentityFileReader.read(
                 new PkiFile("acme.key", leaf.keyPem()),
                 new PkiFile("acme.crt", PemText.write(leaf.holder(), ca.certificate())),
                 null,

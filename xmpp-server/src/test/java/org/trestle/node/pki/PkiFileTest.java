@@ -131,7 +131,7 @@ final class PkiFileTest {
         files.put("behind its certificate", join(PemText.write(issued.holder()), issued.keyPem()));
         for (Map.Entry<String, byte[]> file : files.entrySet()) {
             assertTrue(KeyAlgorithm.matches(key(file), issued.holder().getSubjectPublicKeyInfo()), file.getKey());
-            ServerIdentity identity = IdentityFiles.read(
+            ServerIdentity identity = TlsIdentityFileReader.read(
                     new PkiFile("a.key", file.getValue()),
                     new PkiFile("a.crt", PemText.write(issued.holder())),
                     null,

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
-import org.trestle.turn.journal.RefusalTracker;
+import org.trestle.turn.journal.RejectedRequestTracker;
 
 final class LoginJournalTest {
     private static final InetSocketAddress PEER = new InetSocketAddress("192.0.2.7", 40000);
@@ -27,7 +27,7 @@ final class LoginJournalTest {
     private final LoginJournal journal = new LoginJournal(this::later, () -> millis);
 
     private void later(Runnable task) {
-        if (waiting.size() == RefusalTracker.MAX_LINES_PER_SECOND) {
+        if (waiting.size() == RejectedRequestTracker.MAX_LINES_PER_SECOND) {
             throw new RejectedExecutionException();
         }
         waiting.add(task);
@@ -76,12 +76,13 @@ final class LoginJournalTest {
             journal.refused(PEER, "user" + i, "no-account", "there is no such account");
         }
         List<String> lines = lines();
-        assertEquals(RefusalTracker.MAX_LINES_PER_SECOND, lines.size());
+        assertEquals(RejectedRequestTracker.MAX_LINES_PER_SECOND, lines.size());
         assertEquals(
                 "client=192.0.2.7 user=\"user0\" cause=no-account: there is no such account"
                         + " (995 others were not logged, \"xmpp refusals\" counts them)",
                 lines.get(0));
-        assertEquals(RefusalTracker.MAX_LINES_PER_SECOND, journal.refusals().size());
+        assertEquals(
+                RejectedRequestTracker.MAX_LINES_PER_SECOND, journal.refusals().size());
     }
 
     @Test

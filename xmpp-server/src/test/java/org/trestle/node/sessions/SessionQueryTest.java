@@ -22,18 +22,18 @@ import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.StateFingerprint;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalNode;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.xmpp.server.ConnectedPeerInfo;
 
 /**
@@ -45,14 +45,14 @@ final class SessionQueryTest {
     private static final Instant NOON = Instant.parse("2026-11-21T12:00:00Z");
 
     private final LocalNode node = new LocalNode();
-    private final SharedSettings settings = new SharedSettings(node.tables());
+    private final ClusterWideSettingsStore settings = new ClusterWideSettingsStore(node.tables());
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 16);
     private final ReplicatedAccountStore accounts =
             new ReplicatedAccountStore(node.tables(), derivation, InstantSource.system());
     private final ReplicatedCallBridgeStore callBridges =
             new ReplicatedCallBridgeStore(node.tables(), new SecureRandom());
-    private final DirectorySessionLister entries =
-            new DirectorySessionLister(node.directory(), accounts, callBridges, settings);
+    private final UnresponsiveNodeSessionLister entries =
+            new UnresponsiveNodeSessionLister(node.directory(), accounts, callBridges, settings);
     private final FakeNodeRpc there = new FakeNodeRpc(Map.of());
 
     private SessionQuery sessionQuery(NodeId self, NodeRpc rpc, LoginJournal journal, ConnectedPeerInfo... online) {
@@ -158,7 +158,7 @@ final class SessionQueryTest {
     void pagesIncludeTheSessionsOfAnEarlierRelease() {
         there.register(
                 "sessions",
-                filter -> CompletableFuture.completedFuture(RpcRowCodec.encode(List.of(
+                filter -> CompletableFuture.completedFuture(StringRowJsonCodec.encode(List.of(
                         List.of("2"),
                         List.of("a@example.com/a", "session", "192.0.2.7", "tls", NOON.toString()),
                         List.of("c@example.com/a", "session", "192.0.2.7", "tls", NOON.toString())))));
@@ -188,7 +188,7 @@ final class SessionQueryTest {
         late.refused(peer, null, "tls-failed", "TLS did not begin");
         sessionQuery(THERE, there, late);
         SessionQuery sessionQuery = sessionQuery(HERE, new FakeNodeRpc(Map.of(THERE, there)), early);
-        MergedResults<RefusedLogins> refused = now(sessionQuery.refused());
+        ClusterQueryResult<RefusedLogins> refused = now(sessionQuery.refused());
         assertEquals(
                 List.of("there tls-failed null", "here wrong-password \"alice@example.com\""),
                 refused.found().stream()
@@ -214,8 +214,9 @@ final class SessionQueryTest {
     @Test
     void rowsMayGainFieldsInLaterReleases() {
         byte[] grown = "[[\"a\",\"b\",{\"c\":1},\"new\"],[]]".getBytes(StandardCharsets.UTF_8);
-        assertEquals(List.of(List.of("a", "b", "new"), List.of()), RpcRowCodec.decode(grown));
-        assertThrows(UncheckedIOException.class, () -> RpcRowCodec.decode("[[\"a".getBytes(StandardCharsets.UTF_8)));
+        assertEquals(List.of(List.of("a", "b", "new"), List.of()), StringRowJsonCodec.decode(grown));
+        assertThrows(
+                UncheckedIOException.class, () -> StringRowJsonCodec.decode("[[\"a".getBytes(StandardCharsets.UTF_8)));
     }
 
     private record ThreeNodeCluster(NodeId self, NodeRpc rpc) implements Cluster {
@@ -230,7 +231,7 @@ final class SessionQueryTest {
         }
 
         @Override
-        public Directory directory() {
+        public ClusterSessionDirectory directory() {
             throw new UnsupportedOperationException();
         }
 
@@ -257,7 +258,7 @@ final class SessionQueryTest {
         }
 
         @Override
-        public Subscription onServing(Consumer<Boolean> listener) {
+        public ListenerRegistration onServing(Consumer<Boolean> listener) {
             return () -> {};
         }
     }

@@ -26,17 +26,19 @@ final class UnreachableNodeDiagnosisTest {
     /** A node started by root would create files that the node's own user cannot write. */
     @Test
     void aNodeIsStartedAsItsOwnUser() throws Exception {
-        assertEquals("systemctl start trestle", StartCommand.packaged(true, "trestle", "root"));
+        assertEquals("systemctl start trestle", NodeStartCommandHint.packaged(true, "trestle", "root"));
         assertEquals(
                 "runuser -u trestle -- trestle run --config /etc/trestle/trestle.conf",
-                StartCommand.packaged(false, "trestle", "root"));
-        assertEquals("trestle run", StartCommand.of(directory));
+                NodeStartCommandHint.packaged(false, "trestle", "root"));
+        assertEquals("trestle run", NodeStartCommandHint.of(directory));
     }
 
     /** Kubernetes creates such volumes. */
     @Test
     void rootIsNotSuggestedForADirectoryOwnedByRoot() {
-        assertEquals("trestle run --config /etc/trestle/trestle.conf", StartCommand.packaged(false, "root", "trestle"));
+        assertEquals(
+                "trestle run --config /etc/trestle/trestle.conf",
+                NodeStartCommandHint.packaged(false, "root", "trestle"));
     }
 
     @Test

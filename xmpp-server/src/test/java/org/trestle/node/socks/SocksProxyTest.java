@@ -32,10 +32,10 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.net.port.DetectionLimits;
+import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.upload.InMemoryMembers;
-import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaErrorException;
@@ -59,11 +59,11 @@ final class SocksProxyTest {
             nodes.add(members.add());
             proxies.add(new SocksProxy(
                     nodes.get(i),
-                    outside -> new FileServices.StreamHost("localhost", 1),
+                    outside -> new FileTransferEndpoints.StreamHost("localhost", 1),
                     members,
                     new SimpleMeterRegistry()));
             SharedPort.Settings settings = new SharedPort.Settings(
-                    List.of(proxies.get(i)), "the port", ProxyProtocol.none(), DetectionLimits.DEFAULT);
+                    List.of(proxies.get(i)), "the port", ProxyProtocol.none(), ProtocolDetectionLimits.DEFAULT);
             ports.add(SharedPort.open(loops, new InetSocketAddress("127.0.0.1", 0), settings)
                     .toCompletableFuture()
                     .get(1, TimeUnit.MINUTES));

@@ -17,16 +17,16 @@ import java.util.Queue;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 import org.trestle.node.backup.BackupSection;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.store.ArchiveEntry;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
-import org.trestle.store.KeyQuery;
-import org.trestle.store.KeyedRecord;
+import org.trestle.store.KeyValueQuery;
+import org.trestle.store.KeyValueRecord;
 import org.trestle.store.StoreWrite;
 import org.trestle.store.replica.StoreFixture;
 import org.trestle.store.replica.StoreLimits;
@@ -61,9 +61,9 @@ final class StoreAdministrationTest extends StoreFixture {
         assertEquals(List.of(), texts(0, BOB));
         assertEquals(
                 List.of("z", "b"),
-                await(store(0).read(KeyQuery.prefix("a", ""))).records().stream()
-                        .sorted(Comparator.comparingLong(KeyedRecord::sequence))
-                        .map(KeyedRecord::key)
+                await(store(0).read(KeyValueQuery.prefix("a", ""))).records().stream()
+                        .sorted(Comparator.comparingLong(KeyValueRecord::sequence))
+                        .map(KeyValueRecord::key)
                         .toList());
         chat("after the restore");
         assertEquals(List.of("1", "2", "after the restore"), texts(0, ALICE));
@@ -89,7 +89,7 @@ final class StoreAdministrationTest extends StoreFixture {
     @Test
     void commandsDeleteMessagesOnlyWithForce() throws Exception {
         start(1);
-        ArchiveName room = new ArchiveName("a@rooms.example.org", "room 1");
+        ArchiveIdentifier room = new ArchiveIdentifier("a@rooms.example.org", "room 1");
         await(store(0).write()
                 .append(List.of(new ArchiveEntry(room, "")), bytes("minutes"))
                 .commit());
@@ -99,15 +99,17 @@ final class StoreAdministrationTest extends StoreFixture {
 
         assertThrows(
                 ConsoleException.class,
-                () -> commands.limits(new Request(List.of(), Map.of("--retention", "2"), null)));
+                () -> commands.limits(new ConsoleRequest(List.of(), Map.of("--retention", "2"), null)));
         assertEquals(
                 4,
-                commands.limits(new Request(List.of(), Map.of("--retention", "4"), null))
+                commands.limits(new ConsoleRequest(List.of(), Map.of("--retention", "4"), null))
                         .retentionDays());
-        assertThrows(ConsoleException.class, () -> commands.erase(new Request(List.of(room.owner()), Map.of(), null)));
+        assertThrows(
+                ConsoleException.class,
+                () -> commands.erase(new ConsoleRequest(List.of(room.owner()), Map.of(), null)));
         assertEquals(List.of("minutes"), texts(0, room));
 
-        commands.erase(new Request(List.of(room.owner()), Map.of("--force", ""), null));
+        commands.erase(new ConsoleRequest(List.of(room.owner()), Map.of("--force", ""), null));
         assertEquals(List.of(), texts(0, room));
         assertEquals(List.of("kept"), texts(0, ALICE));
     }
@@ -153,8 +155,8 @@ final class StoreAdministrationTest extends StoreFixture {
     private List<String> problems() throws Exception {
         return new StoreCommands(cluster.node(0).cluster, store(0))
                 .findings().stream()
-                        .filter(Finding::isProblem)
-                        .map(Finding::description)
+                        .filter(DiagnosticFinding::isProblem)
+                        .map(DiagnosticFinding::description)
                         .toList();
     }
 

@@ -21,7 +21,7 @@ import org.trestle.turn.relay.AlternateServers;
 
 /** A relay on a free port of this machine with one user, {@code bench} with the password {@code secret}. */
 public final class LoopbackRelay implements AutoCloseable {
-    private final NodeRelay relay;
+    private final EmbeddedTurnRelay relay;
 
     public LoopbackRelay(Path directory) throws Exception {
         TurnConfig config = TurnOptions.read(
@@ -38,14 +38,14 @@ public final class LoopbackRelay implements AutoCloseable {
                 .identity(List.of("127.0.0.1"), Instant.now()));
         CredentialSnapshot snapshot = CredentialSnapshot.of(config.users());
         InetAddress loopback = InetAddress.getByName("127.0.0.1");
-        relay = NodeRelay.start(
+        relay = EmbeddedTurnRelay.start(
                         RelayAddressPlanner.plan(
                                 config,
                                 LocalTurnSettings.AS_CONFIGURED,
                                 "0.0.0.0",
                                 "127.0.0.1",
                                 words -> List.of(loopback)),
-                        new NodeRelay.Dependencies(
+                        new EmbeddedTurnRelay.Dependencies(
                                 "trestle",
                                 () -> snapshot,
                                 AlternateServers.NONE,

@@ -12,13 +12,13 @@ import org.trestle.turn.relay.NatBypassRoute;
 import org.trestle.turn.stun.TransportAddress;
 
 final class NatBypassRoutePlannerTest {
-    private static final RelayAnnouncement FIRST = relay("a", "203.0.113.1", "10.0.0.1");
-    private static final RelayAnnouncement SECOND = relay("b", "203.0.113.2", "10.0.0.2");
-    private static final RelayAnnouncement AT_ANOTHER_SITE = relay("c", "198.51.100.3", "");
-    private static final List<RelayAnnouncement> ALL = List.of(FIRST, SECOND, AT_ANOTHER_SITE);
+    private static final AdvertisedRelayStatus FIRST = relay("a", "203.0.113.1", "10.0.0.1");
+    private static final AdvertisedRelayStatus SECOND = relay("b", "203.0.113.2", "10.0.0.2");
+    private static final AdvertisedRelayStatus AT_ANOTHER_SITE = relay("c", "198.51.100.3", "");
+    private static final List<AdvertisedRelayStatus> ALL = List.of(FIRST, SECOND, AT_ANOTHER_SITE);
 
-    private static RelayAnnouncement relay(String id, String host, String directHost) {
-        return new RelayAnnouncement(
+    private static AdvertisedRelayStatus relay(String id, String host, String directHost) {
+        return new AdvertisedRelayStatus(
                 new NodeId(id.repeat(16)), host, 3478, 0, 0, true, new PortRange(24000, 29999), "", "", 0, directHost);
     }
 

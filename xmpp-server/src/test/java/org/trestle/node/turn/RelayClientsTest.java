@@ -47,7 +47,7 @@ final class RelayClientsTest {
     Path directory;
 
     private final InetAddress loopback = InetAddress.getLoopbackAddress();
-    private NodeRelay relay;
+    private EmbeddedTurnRelay relay;
 
     @BeforeEach
     void start() throws Exception {
@@ -67,14 +67,14 @@ final class RelayClientsTest {
                                 """.formatted(free))));
         SniKeyManager keys = new SniKeyManager(new SelfSignedIdentityStore(directory, new SecureRandom())
                 .identity(List.of("127.0.0.1"), Instant.now()));
-        relay = NodeRelay.start(
+        relay = EmbeddedTurnRelay.start(
                         RelayAddressPlanner.plan(
                                 config,
                                 LocalTurnSettings.AS_CONFIGURED,
                                 "0.0.0.0",
                                 "127.0.0.1",
                                 words -> List.of(loopback)),
-                        new NodeRelay.Dependencies(
+                        new EmbeddedTurnRelay.Dependencies(
                                 "trestle",
                                 () -> CredentialSnapshot.of(config.users()),
                                 AlternateServers.NONE,

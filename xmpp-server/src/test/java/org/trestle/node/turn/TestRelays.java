@@ -10,13 +10,14 @@ public final class TestRelays {
     private TestRelays() {}
 
     /** Returns an announcement without a shared port or names. */
-    public static RelayAnnouncement relay(NodeId node, String host, int port, int tlsPort, boolean taking, int load) {
+    public static AdvertisedRelayStatus relay(
+            NodeId node, String host, int port, int tlsPort, boolean taking, int load) {
         return relay(node, host, port, tlsPort, 0, taking, load);
     }
 
     /** Returns an announcement without names. */
-    public static RelayAnnouncement relay(
+    public static AdvertisedRelayStatus relay(
             NodeId node, String host, int port, int tlsPort, int sharedPort, boolean taking, int load) {
-        return new RelayAnnouncement(node, host, port, tlsPort, sharedPort, taking, PORTS, "", "", load);
+        return new AdvertisedRelayStatus(node, host, port, tlsPort, sharedPort, taking, PORTS, "", "", load);
     }
 }

@@ -21,15 +21,15 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.StateFingerprint;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.time.Timers;
@@ -61,7 +61,7 @@ public final class InMemoryMembers implements Timers {
         }
 
         @Override
-        public Directory directory() {
+        public ClusterSessionDirectory directory() {
             throw new UnsupportedOperationException();
         }
 
@@ -76,7 +76,7 @@ public final class InMemoryMembers implements Timers {
         }
 
         @Override
-        public Subscription onServing(Consumer<Boolean> listener) {
+        public ListenerRegistration onServing(Consumer<Boolean> listener) {
             throw new UnsupportedOperationException();
         }
 

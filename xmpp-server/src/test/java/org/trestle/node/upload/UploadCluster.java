@@ -19,14 +19,14 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Budget;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.web.TestHttpServer;
 import org.trestle.store.blob.BlobStore;
 import org.trestle.store.blob.DiskBlobStore;
-import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
 import org.trestle.xmpp.jid.BareJid;
 
 /** Upload services on real HTTP ports and directories. A directory with a switch for outages is the bucket. */
@@ -64,7 +64,8 @@ final class UploadCluster implements AutoCloseable {
             service.maintenance.start();
         }
 
-        FileServices.Slot slot(BareJid account, String name, long size, @Nullable String type) throws Exception {
+        FileTransferEndpoints.Slot slot(BareJid account, String name, long size, @Nullable String type)
+                throws Exception {
             return service.reserve(account, name, size, type)
                     .toCompletableFuture()
                     .get(1, TimeUnit.MINUTES);
@@ -79,7 +80,7 @@ final class UploadCluster implements AutoCloseable {
                     HttpResponse.BodyHandlers.ofByteArray());
         }
 
-        int put(FileServices.Slot slot, byte[] content) throws Exception {
+        int put(FileTransferEndpoints.Slot slot, byte[] content) throws Exception {
             return send("PUT", slot.url(), content, "Authorization", slot.authorization())
                     .statusCode();
         }
@@ -90,7 +91,7 @@ final class UploadCluster implements AutoCloseable {
 
         /** Uploads a file of Alice, and returns its path. */
         String upload(String name, @Nullable String type, byte[] content) throws Exception {
-            FileServices.Slot slot = slot(ALICE, name, content.length, type);
+            FileTransferEndpoints.Slot slot = slot(ALICE, name, content.length, type);
             assertEquals(201, put(slot, content));
             return slot.url();
         }
@@ -111,8 +112,8 @@ final class UploadCluster implements AutoCloseable {
         }
 
         double transfers() {
-            return metrics.get(Budget.USED_METER)
-                    .tag(Budget.TAG, Resource.FILE_TRANSFERS.id())
+            return metrics.get(ResourceBudget.USED_METER)
+                    .tag(ResourceBudget.TAG, LimitedResource.FILE_TRANSFERS.id())
                     .gauge()
                     .value();
         }

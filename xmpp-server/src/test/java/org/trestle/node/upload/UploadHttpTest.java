@@ -32,7 +32,7 @@ import org.trestle.net.http.HttpLimits;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.upload.catalog.SlotIssuer;
 import org.trestle.node.upload.catalog.UploadPolicy;
-import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaErrorException;
@@ -60,7 +60,7 @@ final class UploadHttpTest {
         return response.headers().firstValue(name).orElse("");
     }
 
-    private static byte[] putHead(FileServices.Slot slot, long size, String more) {
+    private static byte[] putHead(FileTransferEndpoints.Slot slot, long size, String more) {
         return ("PUT " + slot.url() + " HTTP/1.1\r\nHost: a\r\nAuthorization: " + slot.authorization()
                         + "\r\nContent-Length: " + size + "\r\n" + more + "\r\n")
                 .getBytes(UTF_8);
@@ -159,7 +159,7 @@ final class UploadHttpTest {
 
     @Test
     void admitsBrowsersOfOtherOrigins() throws Exception {
-        FileServices.Slot slot = node.slot(ALICE, "a", 1, null);
+        FileTransferEndpoints.Slot slot = node.slot(ALICE, "a", 1, null);
         HttpResponse<byte[]> preflight =
                 node.send("OPTIONS", slot.url(), new byte[0], "Origin", "https://chat.example");
         assertTrue(header(preflight, "Access-Control-Allow-Methods").contains("PUT"));
@@ -175,12 +175,12 @@ final class UploadHttpTest {
 
     @Test
     void acceptsASlotOnceWithItsTokenAndItsSize() throws Exception {
-        FileServices.Slot slot = node.slot(ALICE, "a", 10, null);
+        FileTransferEndpoints.Slot slot = node.slot(ALICE, "a", 10, null);
         assertEquals(403, node.send("PUT", slot.url(), content(10)).statusCode());
         assertEquals(
                 403,
                 node.put(
-                        new FileServices.Slot(
+                        new FileTransferEndpoints.Slot(
                                 slot.url(), node.slot(ALICE, "a", 10, null).authorization()),
                         content(10)));
         assertEquals(413, node.put(slot, content(11)));
@@ -193,7 +193,7 @@ final class UploadHttpTest {
 
     @Test
     void ofTwoOverlappingUploadsToOneSlotOnlyTheFirstToFinishCounts() throws Exception {
-        FileServices.Slot slot = node.slot(ALICE, "a", 10, null);
+        FileTransferEndpoints.Slot slot = node.slot(ALICE, "a", 10, null);
         try (Socket late = node.connect()) {
             late.getOutputStream().write(putHead(slot, 10, "Expect: 100-continue\r\n"));
             assertEquals("HTTP/1.1 100", statusLine(late));
@@ -206,7 +206,7 @@ final class UploadHttpTest {
 
     @Test
     void anInterruptedUploadLeavesNothingAndCanBeRepeated() throws Exception {
-        FileServices.Slot slot = node.slot(ALICE, "a", 500_000, null);
+        FileTransferEndpoints.Slot slot = node.slot(ALICE, "a", 500_000, null);
         try (Socket socket = node.connect()) {
             socket.getOutputStream().write(putHead(slot, 500_000, ""));
             socket.getOutputStream().write(new byte[200_000]);
@@ -223,7 +223,7 @@ final class UploadHttpTest {
     @Test
     void aSlowUploadOutlivesItsSlot() throws Exception {
         int piece = 100_000;
-        FileServices.Slot slot = node.slot(ALICE, "a", 4L * piece, null);
+        FileTransferEndpoints.Slot slot = node.slot(ALICE, "a", 4L * piece, null);
         try (Socket socket = node.connect()) {
             socket.getOutputStream().write(putHead(slot, 4L * piece, ""));
             socket.getOutputStream().write(new byte[piece]);
@@ -276,7 +276,7 @@ final class UploadHttpTest {
     void enforcesQuotasAndFreesThemAsSlotsAndFilesExpire() throws Exception {
         node.service.settings.save(new UploadPolicy(true, "", 1000, 2000, 3000, Duration.ofDays(1)));
         String path = node.upload("a", null, content(1000));
-        FileServices.Slot unused = node.slot(ALICE, "b", 1000, null);
+        FileTransferEndpoints.Slot unused = node.slot(ALICE, "b", 1000, null);
         StanzaError own = refusal(ALICE);
         assertEquals(StanzaError.Type.WAIT, own.type());
         assertEquals(
@@ -307,7 +307,7 @@ final class UploadHttpTest {
     void aFullDiskRefusesUploadsRaisesAnAlarmAndStillServes() throws Exception {
         String path = node.upload("a", null, content(10));
         node.freeBytes = 5;
-        FileServices.Slot slot = node.slot(ALICE, "b", 10, null);
+        FileTransferEndpoints.Slot slot = node.slot(ALICE, "b", 10, null);
         assertEquals(507, node.put(slot, content(10)));
         cluster.await("the alarm is raised", () -> node.alarms().equals(List.of(Alarm.UPLOAD_DISK_FULL)));
         assertEquals(200, node.get(path).statusCode());

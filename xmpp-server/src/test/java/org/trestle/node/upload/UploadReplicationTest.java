@@ -37,7 +37,7 @@ import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.node.upload.catalog.UploadStore;
 import org.trestle.store.blob.S3Location;
-import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
 
 /** Tests where the copies of a file are after failures of nodes, disks and the bucket. */
 final class UploadReplicationTest {
@@ -78,7 +78,7 @@ final class UploadReplicationTest {
 
     @Test
     void aFileSurvivesItsNodeAndGetsANewCopy() throws Exception {
-        FileServices.Slot slot = cluster.node(0).slot(ALICE, "a", CONTENT.length, null);
+        FileTransferEndpoints.Slot slot = cluster.node(0).slot(ALICE, "a", CONTENT.length, null);
         assertEquals(201, cluster.node(1).put(slot, CONTENT));
         assertEquals(2, cluster.holders().size());
         assertServedEverywhere(slot.url());
@@ -100,7 +100,7 @@ final class UploadReplicationTest {
     void anUploadFailsUnlessASecondNodeStoresIt() throws Exception {
         cluster.node(1).member.up = false;
         cluster.node(2).freeBytes = 0;
-        FileServices.Slot slot = cluster.node(0).slot(ALICE, "a", CONTENT.length, null);
+        FileTransferEndpoints.Slot slot = cluster.node(0).slot(ALICE, "a", CONTENT.length, null);
         assertEquals(503, cluster.node(0).put(slot, CONTENT));
         assertEquals(404, cluster.node(0).get(slot.url()).statusCode());
         assertEquals(List.of(), cluster.holders());
@@ -129,7 +129,7 @@ final class UploadReplicationTest {
     @Test
     void theDoctorSuspectsAnIpAddressInTheLinksUntilAFileArrives() throws Exception {
         UploadCluster.Node node = cluster.node(0);
-        FileServices.Slot slot = node.slot(ALICE, "a", CONTENT.length, null);
+        FileTransferEndpoints.Slot slot = node.slot(ALICE, "a", CONTENT.length, null);
         Predicate<String> isReportedFor = origin -> {
             node.service.settings.save(UploadPolicy.DEFAULT.withUrl(origin));
             return new UploadDiagnostics("node", node.service)

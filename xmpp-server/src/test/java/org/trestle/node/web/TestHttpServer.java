@@ -20,7 +20,7 @@ import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.net.port.DetectionLimits;
+import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
 
 /** Serves routes on a real loopback port and provides an HTTP client for them. */
@@ -46,7 +46,7 @@ public final class TestHttpServer implements AutoCloseable {
                         loops,
                         new InetSocketAddress("127.0.0.1", 0),
                         new SharedPort.Settings(
-                                List.of(server), "the port", ProxyProtocol.none(), DetectionLimits.DEFAULT))
+                                List.of(server), "the port", ProxyProtocol.none(), ProtocolDetectionLimits.DEFAULT))
                 .toCompletableFuture()
                 .get(10, TimeUnit.SECONDS);
     }

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.net.peer.ConnectionPeer;
-import org.trestle.node.web.join.FailoverHosts;
+import org.trestle.node.web.join.BrowserFailoverHosts;
 
 /** Tests the hosts that browsers receive in redirects and links. */
 final class WebRedirectsTest {
@@ -35,11 +35,11 @@ final class WebRedirectsTest {
                 () -> {});
     }
 
-    private static HttpAnswer answer(HttpRoute route, ConnectionPeer peer, String host) {
+    private static HttpRouteResponse answer(HttpRoute route, ConnectionPeer peer, String host) {
         return route.answer(request(peer, host)).toCompletableFuture().join();
     }
 
-    private static List<String> locations(HttpAnswer answer) {
+    private static List<String> locations(HttpRouteResponse answer) {
         return answer.headers().stream()
                 .filter(header -> header.name().toString().equals("location"))
                 .map(header -> header.value().toString())
@@ -73,7 +73,7 @@ final class WebRedirectsTest {
 
     @Test
     void internalFailoverHostsAreOnlyForBrowsersThatUseOne() {
-        FailoverHosts hosts = new FailoverHosts(() -> List.of("b.example", "10.0.0.3", "c.default.svc"));
+        BrowserFailoverHosts hosts = new BrowserFailoverHosts(() -> List.of("b.example", "10.0.0.3", "c.default.svc"));
         assertEquals(List.of("b.example:444"), hosts.seenFrom(request(OUTSIDE, "a.example:444")));
         assertEquals(List.of("b.example"), hosts.seenFrom(request(OUTSIDE, "10.0.0.1")));
         assertEquals(List.of("b.example"), hosts.seenFrom(request(INSIDE, "a.example")));

@@ -12,13 +12,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.net.SniKeyManager;
-import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.node.config.ConfigFile;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.config.Options;
 import org.trestle.node.pki.SelfSignedIdentityStore;
 import org.trestle.node.ports.ListenAddresses;
-import org.trestle.xmpp.feature.ExternalServices;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.server.XmppSettings;
 import org.trestle.xmpp.stream.LoginListener;
 
@@ -57,9 +57,9 @@ final class XmppSettingsFactoryTest {
                         XmppConfig.read(config),
                         keys,
                         List.of(),
-                        ExternalServices.NONE,
+                        ExtDiscoServiceProvider.NONE,
                         LoginListener.NONE,
-                        BufferBudgets.standalone())
+                        ConnectionResourceBudgets.standalone())
                 .settings(ListenAddresses.of(List.of(listen)));
     }
 }

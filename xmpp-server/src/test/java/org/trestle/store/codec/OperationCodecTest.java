@@ -14,11 +14,11 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.trestle.store.ArchiveEntry;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.StoreOperation;
 
 final class OperationCodecTest {
-    private static final ArchiveName ARCHIVE = new ArchiveName("o", "n");
+    private static final ArchiveIdentifier ARCHIVE = new ArchiveIdentifier("o", "n");
     private static final ArchiveEntry ENTRY = new ArchiveEntry(ARCHIVE, "p");
     private static final byte[] PAYLOAD = {-1};
     private static final List<StoreOperation> ALL = List.of(
@@ -84,7 +84,7 @@ final class OperationCodecTest {
             RecordPosition position = new RecordPosition(random.nextLong() >>> 16, random.nextLong() >>> 16);
             String id = ids.id(ARCHIVE, position);
             assertEquals(position, ids.position(ARCHIVE, id));
-            assertNull(ids.position(new ArchiveName("other", "n"), id));
+            assertNull(ids.position(new ArchiveIdentifier("other", "n"), id));
             assertNull(foreign.position(ARCHIVE, id));
             assertNotEquals(id, foreign.id(ARCHIVE, position));
         }

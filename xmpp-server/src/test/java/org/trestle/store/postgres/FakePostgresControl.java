@@ -6,7 +6,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.node.console.Usage;
 
 /** Accepts every database without connecting to it. */
-public final class FakePostgresControl implements PostgresControl {
+public final class FakePostgresControl implements PostgresAdminOperations {
     @Override
     public @Nullable Instant evictedBefore() {
         return Instant.parse("2026-11-14T15:30:00Z");

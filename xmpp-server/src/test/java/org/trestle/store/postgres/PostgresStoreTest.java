@@ -22,10 +22,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Tables;
 import org.trestle.store.ArchiveEntry;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
 import org.trestle.store.Store;
@@ -45,7 +45,7 @@ final class PostgresStoreTest extends StoreConformance {
     private StoreCluster cluster;
     private ReplicatedStore store;
     private Tables tables;
-    private PostgresTier tier;
+    private PostgresArchiveStorage tier;
     private PostgresAdministration administration;
     private PostgresSettings settings;
     private PostgresDatabase database;
@@ -69,7 +69,7 @@ final class PostgresStoreTest extends StoreConformance {
         cluster = new StoreCluster(directory, 1);
         store = cluster.node(0).store;
         tables = cluster.node(0).tables;
-        tier = new PostgresTier(store, cluster.node(0).cluster, cluster, cluster.node(0).registry);
+        tier = new PostgresArchiveStorage(store, cluster.node(0).cluster, cluster, cluster.node(0).registry);
         administration = new PostgresAdministration(store, cluster.node(0).cluster);
         settings = newDatabase();
         database = new PostgresDatabase(settings.location());
@@ -108,7 +108,7 @@ final class PostgresStoreTest extends StoreConformance {
     protected void afterWrite() throws Exception {
         enable();
         ArchiveShipper shipper = new ArchiveShipper(store, tables);
-        StoreRecordSequenceHead head = Objects.requireNonNull(store.head());
+        LatestStoreWritePosition head = Objects.requireNonNull(store.head());
         long shipped = shipper.shipBatch(database, head, PostgresDatabase.RESPONSE_TIMEOUT);
         assertEquals(head.sequence(), shipped);
         cluster.runUntil(
@@ -119,7 +119,7 @@ final class PostgresStoreTest extends StoreConformance {
         return await(store.locally(copy -> copy.completeEngine().totals(null).archiveRecords(), 0L));
     }
 
-    private void write(ArchiveName archive, String... texts) throws Exception {
+    private void write(ArchiveIdentifier archive, String... texts) throws Exception {
         for (String text : texts) {
             await(store.write()
                     .append(List.of(new ArchiveEntry(archive, "")), bytes(text))
@@ -150,7 +150,7 @@ final class PostgresStoreTest extends StoreConformance {
                 await(store.query(ArchiveQuery.of(ALICE).build())).records().stream()
                         .map(ArchiveRecord::id)
                         .toList());
-        assertThrows(PostgresControl.RefusedException.class, () -> administration.disconnect(false));
+        assertThrows(PostgresAdminOperations.RefusedException.class, () -> administration.disconnect(false));
 
         server.stop();
         write(ALICE, "e");
@@ -185,7 +185,7 @@ final class PostgresStoreTest extends StoreConformance {
         afterWrite();
         write(ALICE, "b");
         assertEquals("ab", read(ArchiveQuery.of(ALICE)));
-        assertEquals(List.of(ALICE, BOB), await(store.archivesAfter(new ArchiveName("", ""), 10)));
+        assertEquals(List.of(ALICE, BOB), await(store.archivesAfter(new ArchiveIdentifier("", ""), 10)));
         assertEquals(2, await(store.totals(ALICE.owner())).archiveRecords());
         assertEquals(List.of(BOB), await(store.archivesAfter(ALICE, 1)));
         await(store.write().deleteOwner(ALICE.owner()).commit());
@@ -203,7 +203,8 @@ final class PostgresStoreTest extends StoreConformance {
         await(new StoreLimits(10, threeRecords, 1 << 20, 0, 0).save(tables));
         cluster.runUntil(() -> inDatabase() == 3);
         assertEquals("cde", read(ArchiveQuery.of(ALICE)));
-        assertEquals(new PostgresControl.Usage(1, 3, threeRecords, 0), administration.inspect(settings.location()));
+        assertEquals(
+                new PostgresAdminOperations.Usage(1, 3, threeRecords, 0), administration.inspect(settings.location()));
     }
 
     @Test
@@ -221,7 +222,7 @@ final class PostgresStoreTest extends StoreConformance {
                 StoreException.Reason.UNAVAILABLE,
                 refusal(store.query(ArchiveQuery.of(ALICE).build())));
         assertTrue(String.valueOf(tier.problem()).contains("already evicted"));
-        assertThrows(PostgresControl.RefusedException.class, () -> administration.prepare(settings, false));
+        assertThrows(PostgresAdminOperations.RefusedException.class, () -> administration.prepare(settings, false));
         await(tables.commit(administration.prepare(settings, true)));
         cluster.runUntil(() -> tier.problem() == null);
         assertEquals("b", read(ArchiveQuery.of(ALICE)));
@@ -243,7 +244,7 @@ final class PostgresStoreTest extends StoreConformance {
         try (StoreCluster other = new StoreCluster(directory, 1)) {
             await(other.node(0).store.write().add(new StoreOperation.Clear()).commit());
             assertThrows(
-                    PostgresControl.RefusedException.class,
+                    PostgresAdminOperations.RefusedException.class,
                     () -> new PostgresAdministration(other.node(0).store, other.node(0).cluster)
                             .prepare(settings, true));
             ArchiveShipper intruder = new ArchiveShipper(other.node(0).store, other.node(0).tables);
@@ -278,7 +279,7 @@ final class PostgresStoreTest extends StoreConformance {
             PostgresSchema.migrate(sql, next);
             return sql.number("SELECT count(*) FROM trestle_migrations");
         }));
-        assertTrue(String.valueOf(assertThrows(PostgresControl.RefusedException.class, this::enable)
+        assertTrue(String.valueOf(assertThrows(PostgresAdminOperations.RefusedException.class, this::enable)
                         .getMessage())
                 .contains("upgrade this node"));
     }
@@ -288,7 +289,7 @@ final class PostgresStoreTest extends StoreConformance {
         PostgresSettings wrong = new PostgresSettings(
                 new PostgresLocation(settings.location().url(), PostgresServer.USER, "hunter2"), 7);
         String message = String.valueOf(
-                assertThrows(PostgresControl.RefusedException.class, () -> administration.prepare(wrong, false))
+                assertThrows(PostgresAdminOperations.RefusedException.class, () -> administration.prepare(wrong, false))
                         .getMessage());
         assertTrue(message.contains("password authentication failed") && !message.contains("hunter2"), message);
         for (String url : List.of(

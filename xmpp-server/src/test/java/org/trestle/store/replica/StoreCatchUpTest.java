@@ -17,10 +17,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.store.ArchiveEntry;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
-import org.trestle.store.KeyQuery;
+import org.trestle.store.KeyValueQuery;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.StoreWrite;
@@ -53,7 +53,8 @@ final class StoreCatchUpTest extends StoreFixture {
         // Copying pauses after one batch, until the clock advances.
         assertEquals(StoreHealth.State.CATCHING_UP, state(1));
         assertEquals(List.of("2", "3"), newest(1, 2));
-        assertEquals(1, await(store(1).read(KeyQuery.key("a@x", "k"))).records().size());
+        assertEquals(
+                1, await(store(1).read(KeyValueQuery.key("a@x", "k"))).records().size());
         assertEquals(
                 StoreException.Reason.NOT_FOUND,
                 refusal(store(1).query(ArchiveQuery.of(ALICE).afterId("x").build())));
@@ -157,8 +158,8 @@ final class StoreCatchUpTest extends StoreFixture {
         for (int i = 0; i < 25; i++) {
             cluster.advance(Duration.ofMillis(random.nextInt(3)));
             int first = random.nextInt(OWNERS.size());
-            ArchiveName archive = ArchiveName.messagesOf(OWNERS.get(first));
-            ArchiveName other = ArchiveName.messagesOf(OWNERS.get((first + 1) % OWNERS.size()));
+            ArchiveIdentifier archive = ArchiveIdentifier.messagesOf(OWNERS.get(first));
+            ArchiveIdentifier other = ArchiveIdentifier.messagesOf(OWNERS.get((first + 1) % OWNERS.size()));
             List<ArchiveRecord> records =
                     await(store(0).query(ArchiveQuery.of(archive).build())).records();
             String id = records.isEmpty()
@@ -202,14 +203,14 @@ final class StoreCatchUpTest extends StoreFixture {
                             copy -> {
                                 lines.add(copy.completeEngine().totals(owner).toString());
                                 copy.engine()
-                                        .query(ArchiveQuery.of(ArchiveName.messagesOf(owner))
+                                        .query(ArchiveQuery.of(ArchiveIdentifier.messagesOf(owner))
                                                 .max(1_000)
                                                 .build())
                                         .records()
                                         .forEach(record -> lines.add(record.id() + " " + record.time() + " "
                                                 + new String(record.payload(), UTF_8)));
                                 copy.engine()
-                                        .read(KeyQuery.prefix(owner, ""))
+                                        .read(KeyValueQuery.prefix(owner, ""))
                                         .records()
                                         .forEach(record -> lines.add(record.key() + " " + record.sequence() + " "
                                                 + new String(record.value(), UTF_8)));

@@ -151,7 +151,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
         public final Path files;
         public ClusterState state;
         public StateMachineTables tables;
-        public CommittedRecordDispatcher feed;
+        public CommittedStoreWriteDispatcher feed;
         public ReplicatedStore store;
         public Cluster cluster;
         public SimpleMeterRegistry registry;
@@ -184,7 +184,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
 
         private void create() {
             state = new ClusterState();
-            feed = new CommittedRecordDispatcher(files);
+            feed = new CommittedStoreWriteDispatcher(files);
             state.recordSink(feed);
             tables = new StateMachineTables(state, () -> log, index -> CompletableFuture.completedFuture(null))
                     .declaredOnly();

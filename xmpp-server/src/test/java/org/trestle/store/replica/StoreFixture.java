@@ -12,14 +12,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.store.ArchiveEntry;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.StoreConformance;
 
 /** A {@link StoreCluster} in a temporary directory, with helpers that write and read one conversation. */
 public abstract class StoreFixture {
-    protected static final ArchiveName ALICE = ArchiveName.messagesOf("alice@example.org");
-    protected static final ArchiveName BOB = ArchiveName.messagesOf("bob@example.org");
+    protected static final ArchiveIdentifier ALICE = ArchiveIdentifier.messagesOf("alice@example.org");
+    protected static final ArchiveIdentifier BOB = ArchiveIdentifier.messagesOf("bob@example.org");
 
     @TempDir
     protected Path directory;
@@ -49,7 +49,7 @@ public abstract class StoreFixture {
         }
     }
 
-    protected List<String> texts(int node, ArchiveName archive) throws Exception {
+    protected List<String> texts(int node, ArchiveIdentifier archive) throws Exception {
         return StoreConformance.texts(
                 await(store(node).query(ArchiveQuery.of(archive).max(1_000).build())));
     }

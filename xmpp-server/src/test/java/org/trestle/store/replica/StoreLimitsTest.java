@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveQuery;
-import org.trestle.store.KeyQuery;
+import org.trestle.store.KeyValueQuery;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreWrite;
 
@@ -81,7 +81,8 @@ final class StoreLimitsTest extends StoreFixture {
         cluster.runUntil(() -> texts(1, ALICE).equals(List.of("recent")));
         cluster.node(1).feed.flush();
         assertFalse(filesContain(1, "expired"));
-        assertEquals(1, await(store(1).read(KeyQuery.key("a", "k"))).records().size());
+        assertEquals(
+                1, await(store(1).read(KeyValueQuery.key("a", "k"))).records().size());
     }
 
     @Test
@@ -102,7 +103,7 @@ final class StoreLimitsTest extends StoreFixture {
 
     private CompletionStage<?> put(String key, int bytes) throws Exception {
         return store(0).write()
-                .ifUnchanged(await(store(0).read(KeyQuery.key("a", key))))
+                .ifUnchanged(await(store(0).read(KeyValueQuery.key("a", key))))
                 .put("a", key, new byte[bytes])
                 .commit();
     }

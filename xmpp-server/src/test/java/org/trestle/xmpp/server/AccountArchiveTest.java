@@ -20,7 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
@@ -170,7 +170,7 @@ final class AccountArchiveTest extends ArchiveFixture {
     @Test
     void theOperatorCanTurnArchivesOff() throws Exception {
         assertHas(MAM + "#extended", get(bob, INFO));
-        await(Setting.ARCHIVES_OFF.set(cluster.node(0).tables, true));
+        await(ClusterWideSetting.ARCHIVES_OFF.set(cluster.node(0).tables, true));
         int entries = cluster.log().size();
         alice.chat(bob.jid, "direct");
         bob.expectMessage("direct");

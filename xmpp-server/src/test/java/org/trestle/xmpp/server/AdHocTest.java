@@ -20,10 +20,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
-import org.trestle.xmpp.endpoint.order.DeliveryPaths;
+import org.trestle.xmpp.endpoint.order.LogAndDirectDeliveryBarrier;
 import org.trestle.xmpp.feature.AdHocCommand;
 import org.trestle.xmpp.feature.AdHocStep;
-import org.trestle.xmpp.feature.ExternalServices;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureDispatcher;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -64,7 +64,7 @@ final class AdHocTest {
                 new LocalDomains(node.tables, List::of),
                 new Endpoints(),
                 SessionLimits.DEFAULT,
-                ExternalServices.NONE,
+                ExtDiscoServiceProvider.NONE,
                 cluster.timers,
                 node.registry);
         host = new FeatureDispatcher(
@@ -83,7 +83,7 @@ final class AdHocTest {
                     }
 
                     @Override
-                    public DeliveryPaths paths() {
+                    public LogAndDirectDeliveryBarrier paths() {
                         throw new AssertionError("ad-hoc commands send no archived messages");
                     }
                 },

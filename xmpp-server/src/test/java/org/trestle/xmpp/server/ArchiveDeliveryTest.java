@@ -12,9 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.StoreRecordSequenceHead;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
@@ -222,8 +222,8 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         bob.expectMessage("first");
         TestCluster.Node node = cluster.node(1);
         Peer withoutArchive = node.client("visitor", "v");
-        node.records.headReplaced(StoreRecordSequenceHead.of(
-                node.tables.get(StoreRecordSequenceHead.TABLE, StoreRecordSequenceHead.KEY)));
+        node.records.headReplaced(LatestStoreWritePosition.of(
+                node.tables.get(LatestStoreWritePosition.TABLE, LatestStoreWritePosition.KEY)));
         assertEquals(StreamError.Condition.RESET, bob.ended().condition());
         withoutArchive.expectNothing();
         alice.expectNothing();
@@ -245,7 +245,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
 
     @Test
     void aProposalRingsEveryDeviceWithoutArchivesToo() throws Exception {
-        await(Setting.ARCHIVES_OFF.set(cluster.node(0).tables, true));
+        await(ClusterWideSetting.ARCHIVES_OFF.set(cluster.node(0).tables, true));
         Peer phone = device(bob, 2, "phone", -1, true);
         sends(alice, Message.Type.NORMAL, BOB, "<propose " + CALL + "/>");
         assertEquals(alice.jid, phone.expect().from());

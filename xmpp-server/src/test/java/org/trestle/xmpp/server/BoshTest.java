@@ -18,7 +18,7 @@ import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.net.Admission;
+import org.trestle.net.ListenerConnectionLimiter;
 
 /** Tests complete servers with BOSH clients (XEP-0124, XEP-0206). */
 final class BoshTest extends WebServers {
@@ -165,7 +165,7 @@ final class BoshTest extends WebServers {
             alice.next("", large);
             bob.until("<message [^>]*>.*</message>");
         }
-        assertEquals(0, httpServers.get(0).arrivals().total(Admission.Event.DISPLACED));
+        assertEquals(0, httpServers.get(0).arrivals().total(ListenerConnectionLimiter.Event.DISPLACED));
     }
 
     @ParameterizedTest

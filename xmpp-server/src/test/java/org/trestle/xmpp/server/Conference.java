@@ -11,9 +11,9 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -136,7 +136,7 @@ final class Conference implements AutoCloseable {
     }
 
     static Map<String, @Nullable Object> json(Stanza stanza) {
-        Element message = stanza.child("json-message", Jitsi.NAMESPACE);
+        Element message = stanza.child("json-message", JitsiProtocolConstants.NAMESPACE);
         assertNotNull(message, stanza::toString);
         Map<String, @Nullable Object> object = Json.read(message.text());
         assertNotNull(object, message::toString);

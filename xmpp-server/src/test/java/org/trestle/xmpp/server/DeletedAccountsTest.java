@@ -32,12 +32,12 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.node.backup.TestBackup;
 import org.trestle.store.ArchiveEntry;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
-import org.trestle.store.KeyQuery;
+import org.trestle.store.KeyValueQuery;
 import org.trestle.store.Store;
-import org.trestle.xmpp.feature.calls.space.SpaceField;
-import org.trestle.xmpp.feature.calls.space.SpaceStore;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.stanza.Iq;
@@ -107,8 +107,8 @@ final class DeletedAccountsTest extends RoomFixture {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void archivesAndKeyedRecordsAreDeletedWithTheAccount(boolean createdAgainAtOnce) throws Exception {
-        ArchiveName kims = ArchiveName.messagesOf(KIM);
-        ArchiveName other = ArchiveName.messagesOf("other@trestle.test");
+        ArchiveIdentifier kims = ArchiveIdentifier.messagesOf(KIM);
+        ArchiveIdentifier other = ArchiveIdentifier.messagesOf("other@trestle.test");
         Store store = cluster.node(0).store;
         await(store.write()
                 .append(List.of(new ArchiveEntry(kims, other.owner()), new ArchiveEntry(other, KIM)), new byte[1])
@@ -121,7 +121,7 @@ final class DeletedAccountsTest extends RoomFixture {
             awaitCleanup();
         }
         assertEquals(0, await(store.query(ArchiveQuery.of(kims).build())).total());
-        assertEquals(0, await(store.read(KeyQuery.prefix(KIM, ""))).ownerBytes());
+        assertEquals(0, await(store.read(KeyValueQuery.prefix(KIM, ""))).ownerBytes());
         assertEquals(1, await(store.query(ArchiveQuery.of(other).build())).total());
     }
 
@@ -155,8 +155,8 @@ final class DeletedAccountsTest extends RoomFixture {
 
     @Test
     void aNewAccountDoesNotOwnTheSpacesOfADeletedOne() throws Exception {
-        SpaceStore spaces = new SpaceStore(tables, new SecureRandom());
-        await(spaces.add(Map.of(SpaceField.OWNER_JID, KIM), SpaceStore.Generate.NOTHING));
+        MeetingSpaceStore spaces = new MeetingSpaceStore(tables, new SecureRandom());
+        await(spaces.add(Map.of(MeetingSpaceField.OWNER_JID, KIM), MeetingSpaceStore.Generate.NOTHING));
         assertTrue(spaces.list().get(0).isOwnedBy(KIM));
         await(accounts.del(KIM));
         await(accounts.add(KIM, "second", false));

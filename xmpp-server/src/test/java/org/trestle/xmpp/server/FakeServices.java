@@ -4,11 +4,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.xmpp.feature.ExternalServices;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 
 /** External services that the test configures. */
-final class FakeServices implements ExternalServices {
+final class FakeServices implements ExtDiscoServiceProvider {
     /** A service with the same credentials for all users. */
     static final Service WITH_ITS_OWN = new Service("turn", "tcp", "turn.example.net", 443);
 
@@ -40,7 +40,7 @@ final class FakeServices implements ExternalServices {
     }
 
     @Override
-    public Subscription onChange(Runnable changed) {
+    public ListenerRegistration onChange(Runnable changed) {
         listeners.add(changed);
         return () -> listeners.remove(changed);
     }

@@ -28,8 +28,8 @@ import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerTls;
 import org.trestle.net.SniKeyManager;
-import org.trestle.net.admission.HandshakeGate;
-import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.net.admission.ConcurrentHandshakeLimiter;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.TestCa;
@@ -38,7 +38,7 @@ import org.trestle.turn.policy.IpNetwork;
 import org.trestle.xmpp.federation.Federation;
 import org.trestle.xmpp.federation.FederationSettings;
 import org.trestle.xmpp.federation.FederationStatus;
-import org.trestle.xmpp.federation.connect.FederationNetwork;
+import org.trestle.xmpp.federation.connect.RemoteServerDialer;
 import org.trestle.xmpp.federation.policy.FederationMode;
 import org.trestle.xmpp.federation.policy.FederationStore;
 import org.trestle.xmpp.federation.stream.FederationTls;
@@ -52,7 +52,7 @@ import org.trestle.xmpp.stream.component.ComponentSettings;
  * Several complete clusters in one process that federate over loopback sockets, with a private CA. This object is their DNS.
  * Clients connect with {@link Site#client}.
  */
-final class FederatedNetwork implements FederationNetwork, AutoCloseable {
+final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
     final TestCa ca = TestCa.root("Federation Test CA");
@@ -177,7 +177,7 @@ final class FederatedNetwork implements FederationNetwork, AutoCloseable {
             XmppSettings xmpp = new XmppSettings(
                             anyPort,
                             anyPort,
-                            new ClientSettings(false, 3, StreamLimits.DEFAULT, HandshakeGate.unlimited()),
+                            new ClientSettings(false, 3, StreamLimits.DEFAULT, ConcurrentHandshakeLimiter.unlimited()),
                             ComponentSettings.DEFAULT,
                             tls::serverContext,
                             tls::serverContext,
@@ -185,7 +185,11 @@ final class FederatedNetwork implements FederationNetwork, AutoCloseable {
                             SessionLimits.DEFAULT,
                             "test")
                     .withFederation(new FederationSettings(
-                            anyPort, tls, FederatedNetwork.this, BufferBudgets.standalone(), ProxyProtocol.none()));
+                            anyPort,
+                            tls,
+                            FederatedNetwork.this,
+                            ConnectionResourceBudgets.standalone(),
+                            ProxyProtocol.none()));
             return await(XmppServer.open(
                     xmpp,
                     node,

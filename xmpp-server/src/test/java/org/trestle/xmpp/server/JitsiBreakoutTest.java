@@ -18,7 +18,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -258,7 +258,7 @@ final class JitsiBreakoutTest {
                 Presence.Type.AVAILABLE,
                 null,
                 Jid.of(bobJid),
-                Element.of("nick", Jitsi.NICK).text("Robert").build());
+                Element.of("nick", JitsiProtocolConstants.NICK).text("Robert").build());
         bob.send(named);
         until(carol, bobJid);
         Map<?, ?> participants = (Map<?, ?>) ((Map<?, ?>) rooms(carol).get("standup")).get("participants");

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -44,14 +44,14 @@ final class JitsiFilesTest {
     }
 
     private static Element add(Object... members) {
-        return Element.of("file-sharing", Jitsi.NAMESPACE)
+        return Element.of("file-sharing", JitsiProtocolConstants.NAMESPACE)
                 .attribute("type", "add")
                 .text(Json.text(Json.of(members)))
                 .build();
     }
 
     private static Element remove(@Nullable String id) {
-        return Element.of("file-sharing", Jitsi.NAMESPACE)
+        return Element.of("file-sharing", JitsiProtocolConstants.NAMESPACE)
                 .attribute("type", "remove")
                 .attribute("fileId", id)
                 .build();

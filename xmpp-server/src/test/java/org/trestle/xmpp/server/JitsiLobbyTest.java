@@ -21,8 +21,8 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.TaskMonitor;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -171,10 +171,10 @@ final class JitsiLobbyTest {
         assertTrue(info.contains("<field var='muc#roominfo_lobbyroom'><value>" + LOBBY + "</value>"), info);
 
         Element nameless = refused(bob);
-        assertNotNull(nameless.child("displayname-required", Jitsi.NAMESPACE), nameless::toString);
+        assertNotNull(nameless.child("displayname-required", JitsiProtocolConstants.NAMESPACE), nameless::toString);
         Element error = refused(bob, named("Bob"));
         assertNotNull(error.child(Condition.REGISTRATION_REQUIRED.elementName(), Namespaces.STANZA_ERRORS));
-        Element lobby = error.child("lobbyroom", Jitsi.NAMESPACE);
+        Element lobby = error.child("lobbyroom", JitsiProtocolConstants.NAMESPACE);
         assertNotNull(lobby, error::toString);
         assertEquals(LOBBY.toString(), lobby.text());
     }
@@ -291,7 +291,7 @@ final class JitsiLobbyTest {
         bob.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(ROOM + "/" + nick(bob)), x));
         until(bob, ROOM + "/" + nick(bob));
         Element error = refused(carol, named("Carol"));
-        assertNotNull(error.child("lobbyroom", Jitsi.NAMESPACE), error::toString);
+        assertNotNull(error.child("lobbyroom", JitsiProtocolConstants.NAMESPACE), error::toString);
         wait(carol);
         invites(carol);
         assertFalse(carol.expect().isError());
@@ -321,8 +321,8 @@ final class JitsiLobbyTest {
         Gauge failing = meet.cluster
                 .node(0)
                 .registry
-                .get(TaskMonitor.FAILING_METER)
-                .tag(TaskMonitor.TAG, "room-destruction")
+                .get(BackgroundTaskHealth.FAILING_METER)
+                .tag(BackgroundTaskHealth.TAG, "room-destruction")
                 .gauge();
 
         meet.cluster.nodes.forEach(node -> meet.cluster.log().cut(node.id, true));
@@ -356,7 +356,7 @@ final class JitsiLobbyTest {
                 Element.of("query", MUC + "#owner").child(form).build()));
         meet.cluster.settle();
         enter(bob, theirs, nick(bob), named("Bob"));
-        Element received = error(bob).child("lobbyroom", Jitsi.NAMESPACE);
+        Element received = error(bob).child("lobbyroom", JitsiProtocolConstants.NAMESPACE);
         assertNotNull(received);
         assertEquals(lobby.toString(), received.text());
         enter(bob, lobby, nick(bob), named("Bob"));

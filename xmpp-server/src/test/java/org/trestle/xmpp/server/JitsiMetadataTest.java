@@ -15,8 +15,8 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.xmpp.feature.ExternalServices.Service;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Service;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -46,7 +46,7 @@ final class JitsiMetadataTest {
     }
 
     private static Element metadataElement(String json) {
-        return Element.of("room_metadata", Jitsi.NAMESPACE)
+        return Element.of("room_metadata", JitsiProtocolConstants.NAMESPACE)
                 .attribute("room", ROOM.toString())
                 .text(json)
                 .build();

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.jitsi.token.Tokens;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -78,7 +78,7 @@ final class JitsiPermissionsTest {
 
     private static List<String> permitted(Peer reader, Peer whom) throws Exception {
         return present(reader, ROOM + "/" + nick(whom)).content().elements().stream()
-                .filter(each -> each.is("permissions", Jitsi.NAMESPACE))
+                .filter(each -> each.is("permissions", JitsiProtocolConstants.NAMESPACE))
                 .flatMap(each -> each.children().stream())
                 .filter(each -> "true".equals(each.attribute("val")))
                 .map(each -> String.valueOf(each.attribute("name")))
@@ -105,8 +105,8 @@ final class JitsiPermissionsTest {
     void forgedPermissionsAreRemoved() throws Exception {
         sendPresence(
                 bob,
-                Element.parse(
-                        "<permissions xmlns='" + Jitsi.NAMESPACE + "'><p name='recording' val='true'/></permissions>"));
+                Element.parse("<permissions xmlns='" + JitsiProtocolConstants.NAMESPACE
+                        + "'><p name='recording' val='true'/></permissions>"));
         assertEquals(List.of(), permitted(bob, bob));
         isRefused(bob, recorder("start", "file"));
     }

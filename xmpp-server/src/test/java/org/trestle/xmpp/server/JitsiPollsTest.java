@@ -14,7 +14,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -47,7 +47,9 @@ final class JitsiPollsTest {
     }
 
     private static Element jsonMessage(String json) {
-        return Element.of("json-message", Jitsi.NAMESPACE).text(json).build();
+        return Element.of("json-message", JitsiProtocolConstants.NAMESPACE)
+                .text(json)
+                .build();
     }
 
     private static Element answers(String answers) {
@@ -106,7 +108,7 @@ final class JitsiPollsTest {
     }
 
     private static Element speaks(String silence) {
-        return Element.of("speakerstats", Jitsi.NAMESPACE)
+        return Element.of("speakerstats", JitsiProtocolConstants.NAMESPACE)
                 .attribute("room", ROOM.toString())
                 .attribute("silence", silence)
                 .build();

@@ -19,7 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.muc.Rooms;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -358,7 +358,7 @@ final class JitsiRoomsTest {
                 alice,
                 ROOM,
                 nick(alice),
-                Element.of("nick", Jitsi.NICK).text("Alice").build());
+                Element.of("nick", JitsiProtocolConstants.NICK).text("Alice").build());
         until(alice, ROOM + "/" + nick(alice));
         Element body = Element.of("body", Namespaces.CLIENT).text("bye").build();
         Element claimed = Element.of("display-name", namespace).text("Carol").build();

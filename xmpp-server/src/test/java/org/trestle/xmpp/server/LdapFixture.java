@@ -25,14 +25,14 @@ import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.keys.Hmac;
-import org.trestle.auth.sasl.AccountMechanisms;
+import org.trestle.auth.sasl.AccountSaslMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.ldap.LdapCommands;
 import org.trestle.node.ldap.LdapService;
 import org.trestle.node.ldap.TestLdapServer;
-import org.trestle.node.shell.Invocation;
+import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.node.shell.Terminal;
 
 /** A complete server whose domain can be connected to an LDAP server in this process, and the console for it. */
@@ -67,8 +67,8 @@ abstract class LdapFixture extends RealServers {
                 (account, vcard) -> CompletableFuture.completedFuture(vcards.add(account.local() + " " + vcard)),
                 cluster.timers,
                 node.registry);
-        return new AccountMechanisms(
-                new AccountMechanisms.Keys(
+        return new AccountSaslMechanisms(
+                new AccountSaslMechanisms.Keys(
                         new PasswordStore(accounts, name -> null, service),
                         derivation,
                         new ClusterKey(node.tables, new SecureRandom()),
@@ -123,27 +123,30 @@ abstract class LdapFixture extends RealServers {
     String command(String secret, String line) throws IOException {
         StringBuilder output = new StringBuilder();
         new CommandDispatcher(capability().commands())
-                .run(new Invocation("xmpp", List.of(("ldap " + line).strip().split(" +"))), new Terminal() {
-                    @Override
-                    public void out(String text) {
-                        output.append(text);
-                    }
+                .run(
+                        new CommandLineInvocation(
+                                "xmpp", List.of(("ldap " + line).strip().split(" +"))),
+                        new Terminal() {
+                            @Override
+                            public void out(String text) {
+                                output.append(text);
+                            }
 
-                    @Override
-                    public void err(String text) {
-                        output.append(text);
-                    }
+                            @Override
+                            public void err(String text) {
+                                output.append(text);
+                            }
 
-                    @Override
-                    public byte[] file(String name) {
-                        return secret.getBytes(StandardCharsets.UTF_8);
-                    }
+                            @Override
+                            public byte[] file(String name) {
+                                return secret.getBytes(StandardCharsets.UTF_8);
+                            }
 
-                    @Override
-                    public String secret(String prompt) {
-                        return secret;
-                    }
-                });
+                            @Override
+                            public String secret(String prompt) {
+                                return secret;
+                            }
+                        });
         assertFalse(output.toString().contains(TestLdapServer.SERVICE_PASSWORD), output::toString);
         return output.toString();
     }

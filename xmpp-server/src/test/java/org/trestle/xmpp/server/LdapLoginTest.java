@@ -20,7 +20,7 @@ import org.trestle.auth.ldap.LdapClient;
 import org.trestle.auth.ldap.LdapLoginStep;
 import org.trestle.auth.ldap.LdapSession;
 import org.trestle.cluster.api.Change;
-import org.trestle.node.console.DiagnosedFunction;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.ldap.TestLdapServer;
 
@@ -164,7 +164,8 @@ final class LdapLoginTest extends LdapFixture {
                 List.of(Alarm.LDAP_UNAVAILABLE),
                 service().now().stream().map(Alarm::type).toList());
         assertEquals(
-                Set.of(DiagnosedFunction.LOGINS), capability().findings().get(0).stops());
+                Set.of(HealthCheckCategory.LOGINS),
+                capability().findings().get(0).stops());
         assertConnected(alice);
         assertEquals("success", logInWithToken("alice", token));
         ldap.unavailable = false;

@@ -17,7 +17,7 @@ import org.trestle.xmpp.xml.Element;
 /**
  * Fails when a stanza between resumable sessions costs more log commands or frames between nodes than it should. Each
  * stanza is sent alone, so that nothing is batched and the counts are the worst case on any machine.
- * {@code CommitCostTest} limits the entries and fsyncs per command, {@code TransportBusTest} the acknowledgements per
+ * {@code CommitCostTest} limits the entries and fsyncs per command, {@code PeerTransportNodeBusTest} the acknowledgements per
  * frame, and {@code FrameWriterTest} and {@code OutputBatcherTest} the writes.
  */
 final class MessageCostTest extends ReplicatedClusterFixture {

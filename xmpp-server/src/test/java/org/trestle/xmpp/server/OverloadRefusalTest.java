@@ -10,7 +10,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.net.admission.BusyGate;
-import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.peer.ConnectionPeer;
 
 /** On each transport, a client is refused with a retryable error while the queue is full, and logs in once it has had its turn. */
@@ -18,7 +18,7 @@ final class OverloadRefusalTest extends WebServers {
     private final BusyGate busy = new BusyGate();
 
     @Override
-    HandshakeGate gate() {
+    ConcurrentHandshakeLimiter gate() {
         return busy.gate;
     }
 

@@ -28,10 +28,10 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.BufferUsageListener;
 import org.trestle.xmpp.stream.ConferenceUrlParameters;
+import org.trestle.xmpp.stream.StanzaWrittenListener;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamListener;
-import org.trestle.xmpp.stream.StreamManagement;
-import org.trestle.xmpp.stream.WriteListener;
+import org.trestle.xmpp.stream.StreamManagementCallbacks;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.c2s.BindResult;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
@@ -66,7 +66,7 @@ final class Peer extends PeerInbox {
     volatile boolean droppedDuringDispatch;
 
     private volatile boolean endedItself;
-    private @Nullable WriteListener watch;
+    private @Nullable StanzaWrittenListener watch;
     private @Nullable BufferUsageListener buffers;
 
     /** The bytes that the peer has not read; negative while it reads. */
@@ -278,7 +278,7 @@ final class Peer extends PeerInbox {
     @Nullable
     String enable(boolean resume, int seconds) throws Exception {
         return on(() -> {
-            StreamManagement.Enabled enabled = management().enable(resume, seconds);
+            StreamManagementCallbacks.Enabled enabled = management().enable(resume, seconds);
             assertNotNull(enabled);
             return enabled.id();
         });
@@ -289,10 +289,10 @@ final class Peer extends PeerInbox {
         return assertInstanceOf(Endpoint.class, listener);
     }
 
-    StreamManagement management() {
+    StreamManagementCallbacks management() {
         StreamListener server = listener;
         assertNotNull(server);
-        StreamManagement management = server.management();
+        StreamManagementCallbacks management = server.management();
         assertNotNull(management);
         return management;
     }
@@ -444,7 +444,7 @@ final class Peer extends PeerInbox {
         }
 
         @Override
-        public void watch(WriteListener other) {
+        public void watch(StanzaWrittenListener other) {
             watch = other;
         }
 

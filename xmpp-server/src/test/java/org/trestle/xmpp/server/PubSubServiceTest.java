@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.feature.pubsub.PubSubAdministration;
-import org.trestle.xmpp.feature.pubsub.StoredPubSubAdministration;
+import org.trestle.xmpp.feature.pubsub.StoreBackedPubSubAdministration;
 import org.trestle.xmpp.feature.pubsub.model.PubSubLimits;
 import org.trestle.xmpp.jid.Jid;
 
@@ -148,8 +148,8 @@ final class PubSubServiceTest extends PubSubFixture {
 
     @Test
     void anOperatorListsAndDeletesNodes() throws Exception {
-        PubSubAdministration operator =
-                new StoredPubSubAdministration(cluster.node(1), cluster.node(1).store, cluster.timers, cluster.loop());
+        PubSubAdministration operator = new StoreBackedPubSubAdministration(
+                cluster.node(1), cluster.node(1).store, cluster.timers, cluster.loop());
         alice.set(SERVICE, pubsub("<create node='empty'/>"));
         bob.set(SERVICE, publication("news", "1", VALUE, "access_model", "whitelist"));
         bob.set(publication("personal", "1", VALUE));

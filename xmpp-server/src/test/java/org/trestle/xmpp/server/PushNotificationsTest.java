@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -33,7 +33,7 @@ final class PushNotificationsTest extends PushFixture {
 
     @Test
     void anOperatorCanIncludeTheSenderAndTheText() throws Exception {
-        Setting.PUSH_CONTENT
+        ClusterWideSetting.PUSH_CONTENT
                 .set(cluster.node(0).tables, true)
                 .toCompletableFuture()
                 .get();

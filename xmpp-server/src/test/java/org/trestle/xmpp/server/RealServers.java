@@ -20,7 +20,7 @@ import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.net.NettyTransportSelector;
-import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
@@ -77,8 +77,8 @@ abstract class RealServers {
         return 2;
     }
 
-    HandshakeGate gate() {
-        return HandshakeGate.unlimited();
+    ConcurrentHandshakeLimiter gate() {
+        return ConcurrentHandshakeLimiter.unlimited();
     }
 
     /** Returns the SASL mechanisms of the servers. */

@@ -110,7 +110,7 @@ final class ResumptionTest {
         alice.chat(bob.jid, "0");
         bob.expectMessage("0");
         assertTrue(bob.requests.isEmpty());
-        cluster.timers.advance(ServerCore.TICK);
+        cluster.timers.advance(RoutingAndSessionWiring.TICK);
         assertNotNull(bob.requests.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
         assertNull(bob.acknowledge(1));
         for (int i = 1; i <= 16; i++) {

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.Budget;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration;
 import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 import org.trestle.xmpp.jid.BareJid;
@@ -137,18 +137,18 @@ abstract class RoomBudgetFixture {
                 .sum();
     }
 
-    double used(Resource pool) {
+    double used(LimitedResource pool) {
         return cluster.node(0)
                 .registry
-                .get(Budget.USED_METER)
-                .tag(Budget.TAG, pool.id())
+                .get(ResourceBudget.USED_METER)
+                .tag(ResourceBudget.TAG, pool.id())
                 .gauge()
                 .value();
     }
 
-    double refusals(Resource pool) {
+    double refusals(LimitedResource pool) {
         return cluster.nodes.stream()
-                .mapToDouble(node -> node.counted(Budget.REFUSED_METER, Budget.TAG, pool.id()))
+                .mapToDouble(node -> node.counted(ResourceBudget.REFUSED_METER, ResourceBudget.TAG, pool.id()))
                 .sum();
     }
 }

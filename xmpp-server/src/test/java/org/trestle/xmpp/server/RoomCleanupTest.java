@@ -15,8 +15,8 @@ import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.budget.Resource;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.xmpp.feature.muc.maintenance.AffiliationCleaner;
 import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration.Summary;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
@@ -59,7 +59,7 @@ final class RoomCleanupTest extends RoomBudgetFixture {
         cluster.settle();
 
         assertEquals(0, rows());
-        assertEquals(0, used(Resource.ROOMS_ACCOUNTS));
+        assertEquals(0, used(LimitedResource.ROOMS_ACCOUNTS));
     }
 
     @Test
@@ -166,8 +166,8 @@ final class RoomCleanupTest extends RoomBudgetFixture {
     private double failing() {
         return cluster.node(0)
                 .registry
-                .get(TaskMonitor.FAILING_METER)
-                .tag(TaskMonitor.TAG, "room-cleanup")
+                .get(BackgroundTaskHealth.FAILING_METER)
+                .tag(BackgroundTaskHealth.TAG, "room-cleanup")
                 .gauge()
                 .value();
     }

@@ -18,12 +18,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.NodeMemory;
-import org.trestle.cluster.budget.Resource;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -59,8 +59,8 @@ final class RoomQuotaTest extends RoomBudgetFixture {
         assertRefused(Condition.RESOURCE_CONSTRAINT, presence(visitor, room("one-more"), 0));
         assertRefused(Condition.RESOURCE_CONSTRAINT, presence(visitor, room("r0"), 60_000));
 
-        assertTrue(used(Resource.ROOMS_ANONYMOUS) <= 320 << 10);
-        assertTrue(refusals(Resource.ROOMS_ANONYMOUS) > 0, "the refusal raises the alarm");
+        assertTrue(used(LimitedResource.ROOMS_ANONYMOUS) <= 320 << 10);
+        assertTrue(refusals(LimitedResource.ROOMS_ANONYMOUS) > 0, "the refusal raises the alarm");
         assertDone(presence(anonymous(), room("other"), 60_000));
     }
 
@@ -91,7 +91,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
         fill(() -> account("user" + accounts.incrementAndGet()), i -> room("r" + i), 50_000, 2_000, 0);
         fill(this::anonymous, i -> room("a" + i), 2_000, 0);
 
-        assertTrue(refusals(Resource.ROOMS_ACCOUNTS) > 0);
+        assertTrue(refusals(LimitedResource.ROOMS_ACCOUNTS) > 0);
         assertDone(presence(participant, Conference.room("standup"), 3_000));
         meet.meet("another", meet.participant(1, "another"));
     }
@@ -134,12 +134,12 @@ final class RoomQuotaTest extends RoomBudgetFixture {
                 assertDone(groupchat(talker, room("r" + i), "body", 30_000));
             }
         }
-        double before = used(Resource.ROOMS_ACCOUNTS);
+        double before = used(LimitedResource.ROOMS_ACCOUNTS);
         assertDone(presence(account("newcomer"), room("r0"), 20_000));
 
         advance(Duration.ofSeconds(3));
 
-        assertTrue(used(Resource.ROOMS_ACCOUNTS) < before);
+        assertTrue(used(LimitedResource.ROOMS_ACCOUNTS) < before);
         assertEquals(2, tables.rows("room-events", room("quiet") + "/").size(), "the smallest history is kept");
     }
 
@@ -149,7 +149,9 @@ final class RoomQuotaTest extends RoomBudgetFixture {
         Conference.sendToService(
                 who,
                 "polls",
-                Element.of("json-message", Jitsi.NAMESPACE).text(poll).build());
+                Element.of("json-message", JitsiProtocolConstants.NAMESPACE)
+                        .text(poll)
+                        .build());
         return RoomFixture.last(RoomFixture.upTo(
                 who, each -> each.isError() || each.content().xml().contains("p" + number)));
     }
@@ -170,7 +172,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
 
     @Test
     void theDataOfMeetingsCountsTowardsTheirPool() throws Exception {
-        for (int meeting = 0; refusals(Resource.ROOMS_MEETINGS) == 0; meeting++) {
+        for (int meeting = 0; refusals(LimitedResource.ROOMS_MEETINGS) == 0; meeting++) {
             assertTrue(meeting < 30, "nothing is refused");
             Peer participant = meet.participant(0, "m" + meeting);
             meet.meet("m" + meeting, participant);
@@ -186,13 +188,13 @@ final class RoomQuotaTest extends RoomBudgetFixture {
     void largeEventsAreNotStored() throws Exception {
         Peer visitor = anonymous();
         presence(visitor, room("r"), 0);
-        long before = tables.use(Resource.STATE_ROOMS).bytes();
+        long before = tables.use(LimitedResource.STATE_ROOMS).bytes();
 
         assertDone(groupchat(visitor, room("r"), "body", 200_000));
         assertDone(groupchat(visitor, room("r"), "thread", 200_000));
         assertRefused(Condition.RESOURCE_CONSTRAINT, groupchat(visitor, room("r"), "subject", 200_000));
 
-        assertTrue(tables.use(Resource.STATE_ROOMS).bytes() <= before);
+        assertTrue(tables.use(LimitedResource.STATE_ROOMS).bytes() <= before);
     }
 
     @Test
@@ -234,7 +236,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
 
     @Test
     void anAccountHasALimitedNumberOfPersistentRoomsWhoeverOwnsThem() throws Exception {
-        await(Setting.PERSISTENT_ROOMS.set(tables, 1));
+        await(ClusterWideSetting.PERSISTENT_ROOMS.set(tables, 1));
         Peer alice = account("alice");
         Peer bob = account("bob");
         presence(alice, room("first"), 0);
@@ -257,7 +259,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
         presence(owner, room("team"), 0);
         assertEquals(
                 1_000, Objects.requireNonNull(directory.describe(room("team"))).maxOccupants());
-        await(Setting.ROOM_OCCUPANTS.set(tables, 10));
+        await(ClusterWideSetting.ROOM_OCCUPANTS.set(tables, 10));
         for (int i = 0; i < 8; i++) {
             assertDone(presence(anonymous(), room("team"), 0));
         }
@@ -272,7 +274,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
 
     @Test
     void theFocusDoesNotCountTowardsTheOccupantLimit() throws Exception {
-        await(Setting.ROOM_OCCUPANTS.set(tables, 2));
+        await(ClusterWideSetting.ROOM_OCCUPANTS.set(tables, 2));
         meet.meet("standup", meet.participant(0, "standup"), meet.participant(1, "standup"));
 
         assertRefused(
@@ -300,7 +302,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.TIMEOUT_SECONDS);
         do {
             cluster.settle();
-        } while (used(Resource.ROOM_REQUESTS) > 0 && System.nanoTime() - deadline < 0);
+        } while (used(LimitedResource.ROOM_REQUESTS) > 0 && System.nanoTime() - deadline < 0);
 
         assertFalse(visitor.isEnded());
         assertDone(presence(visitor, room("next"), 0));
@@ -327,13 +329,13 @@ final class RoomQuotaTest extends RoomBudgetFixture {
                 visitor.send(large);
             }
             loop.execute(() -> {
-                peak.complete(used(Resource.ROOM_REQUESTS));
+                peak.complete(used(LimitedResource.ROOM_REQUESTS));
                 visitor.endpoint().close(null);
             });
         });
 
         assertTrue(await(peak) > 0 && await(peak) <= limit / 2.0);
-        assertTrue(refusals(Resource.ROOM_REQUESTS) > 0);
+        assertTrue(refusals(LimitedResource.ROOM_REQUESTS) > 0);
         assertDone(groupchat(bystander, room("other"), "body", 10));
     }
 }

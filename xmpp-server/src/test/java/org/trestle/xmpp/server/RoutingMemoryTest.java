@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -24,7 +24,7 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
         cluster.settle();
         flood(sender, bridge.jid, 30, 200_000);
         assertTrue(sender.drained() > 0);
-        assertTrue(used(1, Resource.ROUTING_QUEUES) <= Priority.ANONYMOUS.shareOf(MEMORY.routing()));
+        assertTrue(used(1, LimitedResource.ROUTING_QUEUES) <= Priority.ANONYMOUS.shareOf(MEMORY.routing()));
         flood(alice, bridge.jid, 3, 200_000);
 
         Peer back = track(cluster.node(1).component("cb1"));
@@ -39,8 +39,8 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
         Peer alice = account(1, "alice");
         flood(alice, bridge.jid, 30, 200_000);
         alice.expectError(StanzaError.Condition.RESOURCE_CONSTRAINT, bridge.jid.toString());
-        assertTrue(used(1, Resource.ROUTING_QUEUES) <= MEMORY.routing());
-        assertTrue(used(0, Resource.SESSION_MEMORY) > 3 * MIB);
+        assertTrue(used(1, LimitedResource.ROUTING_QUEUES) <= MEMORY.routing());
+        assertTrue(used(0, LimitedResource.SESSION_MEMORY) > 3 * MIB);
     }
 
     @Test
@@ -53,7 +53,7 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
         flood(sender, alice.jid, 30, 200_000);
-        assertTrue(used(2, Resource.ROUTING_QUEUES) <= Priority.ANONYMOUS.shareOf(MEMORY.routing()));
+        assertTrue(used(2, LimitedResource.ROUTING_QUEUES) <= Priority.ANONYMOUS.shareOf(MEMORY.routing()));
         flood(bob, alice.jid, 1, 200_000);
 
         Peer back = resume(alice, 1, id);
@@ -92,7 +92,7 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
         assertFalse(alice.reading());
         pass(2);
         assertTrue(alice.readingUnchanged());
-        assertTrue(used(0, Resource.ROUTING_QUEUES) > 0);
+        assertTrue(used(0, LimitedResource.ROUTING_QUEUES) > 0);
 
         cluster.log().release(cluster.node(0).id);
         assertTrue(alice.reading());

@@ -26,7 +26,7 @@ import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.keys.Hmac;
-import org.trestle.auth.sasl.AccountMechanisms;
+import org.trestle.auth.sasl.AccountSaslMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKey;
@@ -51,8 +51,8 @@ final class Sasl2Test extends WebServers {
     SaslMechanisms mechanisms() {
         TestCluster.Node node = cluster.node(servers.size());
         ReplicatedAccountStore accounts = (ReplicatedAccountStore) node.accounts;
-        return new AccountMechanisms(
-                new AccountMechanisms.Keys(
+        return new AccountSaslMechanisms(
+                new AccountSaslMechanisms.Keys(
                         accounts, derivation, new ClusterKey(node.tables, new SecureRandom()), accounts.tokens()),
                 ClientCertificates.NONE,
                 LoginRateLimiter.standard(),

@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.AnonymousUsernames;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.policy.InfrastructureIpAddresses;
+import org.trestle.xmpp.policy.ServiceAccountIpAddressStore;
 import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -52,7 +52,7 @@ final class SessionCapacityTest {
 
             assertEquals(14, bindUntilRefused(cluster, true));
             assertEquals(4, bindUntilRefused(cluster, false));
-            assertEquals(2, cluster.node(0).counted(Budget.REFUSED_METER, Budget.TAG, "sessions"));
+            assertEquals(2, cluster.node(0).counted(ResourceBudget.REFUSED_METER, ResourceBudget.TAG, "sessions"));
             assertInstanceOf(
                     ResumeResult.Resumed.class,
                     elsewhere.breakConnection().resume(cluster.node(0), peer(cluster, "alice"), id, 0));
@@ -100,8 +100,8 @@ final class SessionCapacityTest {
     @Test
     void everyNodeLearnsTheAddressOfTheFocus() throws Exception {
         try (Conference conference = new Conference(2);
-                InfrastructureIpAddresses reserved =
-                        new InfrastructureIpAddresses(conference.cluster.node(1).tables())) {
+                ServiceAccountIpAddressStore reserved = new ServiceAccountIpAddressStore(
+                        conference.cluster.node(1).tables())) {
             assertTrue(reserved.test(InetAddress.getByName("127.0.0.1")));
             assertFalse(reserved.test(InetAddress.getByName("192.0.2.77")));
         }

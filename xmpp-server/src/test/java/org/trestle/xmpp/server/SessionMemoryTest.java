@@ -14,9 +14,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -55,12 +55,12 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         List<Peer> hostile = detachedAnonymous(40);
         for (Peer each : hostile) {
             flood(sender, each.jid, count, bytes);
-            assertTrue(used(0, Resource.SESSION_MEMORY) <= Priority.ANONYMOUS.shareOf(MEMORY.sessions()));
-            assertTrue(used(1, Resource.SESSION_REPLICAS) <= MEMORY.replicas());
+            assertTrue(used(0, LimitedResource.SESSION_MEMORY) <= Priority.ANONYMOUS.shareOf(MEMORY.sessions()));
+            assertTrue(used(1, LimitedResource.SESSION_REPLICAS) <= MEMORY.replicas());
         }
 
         assertTrue(hostile.stream().anyMatch(each -> !isAlive(each)));
-        assertTrue(cluster.node(0).counted(Budget.REFUSED_METER, Budget.TAG, "session-memory") > 0);
+        assertTrue(cluster.node(0).counted(ResourceBudget.REFUSED_METER, ResourceBudget.TAG, "session-memory") > 0);
         assertFalse(sender.isEnded());
         assertEquals(0, bob.drained());
         // Both also have their replicas, although the flood has exceeded the replica budget.
@@ -105,9 +105,9 @@ final class SessionMemoryTest extends SmallMemoryCluster {
             hostile.add(peer);
             flood(bob, peer.jid, 15, 200_000);
         }
-        assertTrue(used(0, Resource.SESSION_MEMORY) <= MEMORY.sessions() * 8 / 10);
+        assertTrue(used(0, LimitedResource.SESSION_MEMORY) <= MEMORY.sessions() * 8 / 10);
         pass(3);
-        assertTrue(used(0, Resource.SESSION_MEMORY) <= MEMORY.sessions() * 55 / 100);
+        assertTrue(used(0, LimitedResource.SESSION_MEMORY) <= MEMORY.sessions() * 55 / 100);
         StreamError error =
                 hostile.stream().filter(Peer::isEnded).findFirst().orElseThrow().ended();
         assertNotNull(error);
@@ -124,7 +124,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
             hostile.add(anonymous(0).stopsReading());
             flood(bob, hostile.get(i).jid, 10, 200_000);
         }
-        assertTrue(used(0, Resource.SESSION_OUTPUT) <= MEMORY.output() * 8 / 10);
+        assertTrue(used(0, LimitedResource.SESSION_OUTPUT) <= MEMORY.output() * 8 / 10);
         // This fits between the 80 % above and the 90 % that an account may fill, however much has been shed so far.
         flood(bob, bridge.jid, 4, 200_000);
         pass(3);
@@ -186,7 +186,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         Peer desktop = account(1, "alice");
         flood(anonymous(2), desktop.jid, 30, 200_000);
         assertEquals(30, desktop.drained());
-        assertTrue(used(0, Resource.SESSION_MEMORY) > MIB / 2);
+        assertTrue(used(0, LimitedResource.SESSION_MEMORY) > MIB / 2);
         assertTrue(isAlive(phone));
     }
 
@@ -217,7 +217,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         cluster.kill(cluster.node(1));
         cluster.declareLost(cluster.node(1));
         pass(3);
-        assertTrue(used(2, Resource.SESSION_REPLICAS) > 9 * 3 * 200_000);
+        assertTrue(used(2, LimitedResource.SESSION_REPLICAS) > 9 * 3 * 200_000);
 
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
@@ -234,7 +234,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
             detach(session);
             flood(sender, session.jid, 15, 200_000);
         }
-        assertTrue(used(0, Resource.SESSION_MEMORY) < 7 * MIB);
+        assertTrue(used(0, LimitedResource.SESSION_MEMORY) < 7 * MIB);
         assertTrue(sender.drained() > 0);
     }
 
@@ -247,7 +247,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         detach(alice);
         detach(bob);
         flood(author, Message.Type.GROUPCHAT, Jid.of(RoomClients.ROOM), 5, 100_000);
-        long used = used(0, Resource.SESSION_MEMORY);
+        long used = used(0, LimitedResource.SESSION_MEMORY);
         assertTrue(used >= 500_000 && used < 600_000, "used: " + used);
 
         flood(author, Message.Type.GROUPCHAT, Jid.of(RoomClients.ROOM), 50, 100_000);
@@ -266,7 +266,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         assertTrue(refused > 0);
         anonymous(0).available(0);
         pass(3);
-        assertTrue(used(0, Resource.SESSION_MEMORY) <= MEMORY.sessions() * 55 / 100);
+        assertTrue(used(0, LimitedResource.SESSION_MEMORY) <= MEMORY.sessions() * 55 / 100);
     }
 
     @Test
@@ -275,11 +275,11 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         Peer reader = anonymous(0);
         String id = ReplicatedClusterFixture.enabled(reader);
         flood(bob, reader.jid, 20, 200_000);
-        assertEquals(0, used(1, Resource.SESSION_REPLICAS));
+        assertEquals(0, used(1, LimitedResource.SESSION_REPLICAS));
 
         assertNull(reader.acknowledge(reader.drained()));
         pass(2);
-        assertTrue(used(1, Resource.SESSION_REPLICAS) > 0);
+        assertTrue(used(1, LimitedResource.SESSION_REPLICAS) > 0);
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
         Peer fresh = track(new Peer(cluster.loop(), BareJid.of(reader.jid.bare().toString())));
@@ -296,7 +296,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         ReplicatedClusterFixture.enabled(reader);
         flood(bob, reader.jid, 15, 200_000);
         // This stands for the replicas of other nodes, of which the sessions' own node knows nothing.
-        Budget replicas = cluster.node(1).core.memory().replicas();
+        ResourceBudget replicas = cluster.node(1).core.memory().replicas();
         replicas.acquire(7 * MIB);
         flood(bob, reader.jid, 2, 200_000);
         replicas.release(7 * MIB);

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.policy.ConflictPolicy;
-import org.trestle.xmpp.policy.Setting;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.BindResult;
@@ -45,7 +45,7 @@ final class SessionPoliciesTest {
     }
 
     private void policy(ConflictPolicy policy) throws Exception {
-        commit(Setting.RESOURCE_CONFLICT.put(Change.of(), policy));
+        commit(ClusterWideSetting.RESOURCE_CONFLICT.put(Change.of(), policy));
     }
 
     private BindResult bind(TestCluster.Node node, String resource) throws Exception {

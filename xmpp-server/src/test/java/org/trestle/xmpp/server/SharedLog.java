@@ -16,9 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.trestle.cluster.api.ClusterUnavailableException;
-import org.trestle.cluster.api.CommittedRecordSink;
+import org.trestle.cluster.api.CommittedStoreWriteSink;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.state.ClusterState;
@@ -43,7 +43,7 @@ final class SharedLog {
     private boolean applying;
     private final List<Waiting> waiting = new ArrayList<>();
 
-    ClusterState join(NodeId node, CommittedRecordSink records) {
+    ClusterState join(NodeId node, CommittedStoreWriteSink records) {
         synchronized (lock) {
             ClusterState state = new ClusterState();
             state.recordSink(records);
@@ -256,7 +256,7 @@ final class SharedLog {
         }
 
         @Override
-        public Subscription onChange(Consumer<LogStatus> listener) {
+        public ListenerRegistration onChange(Consumer<LogStatus> listener) {
             return () -> {};
         }
 

@@ -10,8 +10,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.trestle.auth.accounts.AnonymousUsernames;
-import org.trestle.cluster.budget.Budget;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.MemoryLimits;
@@ -28,12 +28,12 @@ abstract class SmallMemoryCluster {
     static final MemoryLimits MEMORY = new MemoryLimits(16 * MIB, 8 * MIB, 10 * MIB, 4 * MIB, 20_000);
     static final Duration RESUMPTION = StreamManagementLimits.DEFAULT.resumption();
 
-    private static final List<Resource> BUDGETS = List.of(
-            Resource.SESSION_MEMORY,
-            Resource.SESSION_OUTPUT,
-            Resource.SESSION_REPLICAS,
-            Resource.ROUTING_QUEUES,
-            Resource.PRESENCE_TRACKING);
+    private static final List<LimitedResource> BUDGETS = List.of(
+            LimitedResource.SESSION_MEMORY,
+            LimitedResource.SESSION_OUTPUT,
+            LimitedResource.SESSION_REPLICAS,
+            LimitedResource.ROUTING_QUEUES,
+            LimitedResource.PRESENCE_TRACKING);
 
     private final List<Peer> peers = new ArrayList<>();
     TestCluster cluster;
@@ -74,7 +74,7 @@ abstract class SmallMemoryCluster {
             }
             for (TestCluster.Node node : cluster.nodes) {
                 if (!node.dead) {
-                    for (Resource budget : BUDGETS) {
+                    for (LimitedResource budget : BUDGETS) {
                         assertEquals(0, used(node, budget), budget + " of " + node.id);
                     }
                     assertTrue(node.core.memory().hasNoLargeQueues());
@@ -85,15 +85,15 @@ abstract class SmallMemoryCluster {
         }
     }
 
-    static long used(TestCluster.Node node, Resource budget) {
+    static long used(TestCluster.Node node, LimitedResource budget) {
         return (long) node.registry
-                .get(Budget.USED_METER)
-                .tag(Budget.TAG, budget.id())
+                .get(ResourceBudget.USED_METER)
+                .tag(ResourceBudget.TAG, budget.id())
                 .gauge()
                 .value();
     }
 
-    long used(int node, Resource budget) {
+    long used(int node, LimitedResource budget) {
         return used(cluster.node(node), budget);
     }
 

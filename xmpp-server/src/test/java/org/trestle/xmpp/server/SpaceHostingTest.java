@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
 import org.trestle.xmpp.feature.calls.live.LiveCallStore;
-import org.trestle.xmpp.feature.calls.space.Space;
-import org.trestle.xmpp.feature.calls.space.SpaceField;
-import org.trestle.xmpp.feature.calls.space.SpaceStore;
+import org.trestle.xmpp.feature.calls.space.MeetingSpace;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
@@ -31,19 +31,20 @@ final class SpaceHostingTest {
     private static final String HEARTBEAT = "<host" + NS + " instance='i' media='mesh' capacity='6'/>";
 
     private TestCluster cluster;
-    private SpaceStore spaces;
+    private MeetingSpaceStore spaces;
     private LiveCallStore calls;
-    private Space space;
+    private MeetingSpace space;
     private Peer first;
     private Peer second;
 
     @BeforeEach
     void start() throws Exception {
         cluster = new TestCluster(2);
-        spaces = new SpaceStore(cluster.node(0).tables, new SecureRandom());
+        spaces = new MeetingSpaceStore(cluster.node(0).tables, new SecureRandom());
         calls = new LiveCallStore(cluster.node(0), cluster.timers::now, new SecureRandom());
         space = await(spaces.add(
-                Map.of(SpaceField.CALL_ID, "1000", SpaceField.PASSCODE, "2468"), SpaceStore.Generate.NOTHING));
+                Map.of(MeetingSpaceField.CALL_ID, "1000", MeetingSpaceField.PASSCODE, "2468"),
+                MeetingSpaceStore.Generate.NOTHING));
         first = cluster.node(0).component("cb1");
         second = cluster.node(1).component("cb2");
         assertEquals(List.of(), hostedBy(first));

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.store.RoomArchive;
@@ -43,7 +43,7 @@ final class StoredRoomArchiveTest extends RoomFixture {
                 "<query xmlns='" + RoomClients.MUC + "#owner'>" + ArchiveFixture.where(field, value) + "</query>");
     }
 
-    private ArchiveName archiveName() {
+    private ArchiveIdentifier archiveName() {
         return RoomArchive.nameOf(ROOM, Room.decode(cluster.node(0).tables.get("rooms", ROOM)));
     }
 

@@ -13,7 +13,7 @@ import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.StateFullException;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
@@ -30,7 +30,7 @@ final class TemporaryUsersTest extends RoomBudgetFixture {
         return jid;
     }
 
-    private void fill(String table, Resource share, int percent) throws Exception {
+    private void fill(String table, LimitedResource share, int percent) throws Exception {
         long bytes = tables.use(share).limit() / 100 * percent;
         for (int row = 0; tables.use(share).bytes() < bytes; row++) {
             commit(Change.of().put(table, "filler" + row, new byte[100_000]));
@@ -66,7 +66,7 @@ final class TemporaryUsersTest extends RoomBudgetFixture {
         cluster.settle();
 
         assertEquals(8, tables.rows(OFFLINE).size());
-        assertTrue(refusals(Resource.OFFLINE_ANONYMOUS) > 0);
+        assertTrue(refusals(LimitedResource.OFFLINE_ANONYMOUS) > 0);
     }
 
     @Test
@@ -101,7 +101,7 @@ final class TemporaryUsersTest extends RoomBudgetFixture {
 
     @Test
     void guestsLeaveRoomForTheAccountsOfOperators() throws Exception {
-        fill(".staged", Resource.STATE_ACCOUNTS, 50);
+        fill(".staged", LimitedResource.STATE_ACCOUNTS, 50);
 
         ExecutionException refusal = assertThrows(ExecutionException.class, () -> guest("guest1"));
 
@@ -111,8 +111,8 @@ final class TemporaryUsersTest extends RoomBudgetFixture {
 
     @Test
     void anonymousSessionsLeaveRoomInTheDirectory() throws Exception {
-        long share = tables.use(Resource.STATE_SESSIONS).limit();
-        for (int i = 0; tables.use(Resource.STATE_SESSIONS).bytes() < share / 100 * 71; i++) {
+        long share = tables.use(LimitedResource.STATE_SESSIONS).limit();
+        for (int i = 0; tables.use(LimitedResource.STATE_SESSIONS).bytes() < share / 100 * 71; i++) {
             await(cluster.node(0).directory.bind("filler" + i + "@elsewhere.test", "r", "s" + i, new byte[16_000]));
         }
 

@@ -37,8 +37,9 @@ import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
@@ -46,7 +47,6 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.state.ApplyBarrier;
@@ -54,9 +54,9 @@ import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberCommandSubmitter;
 import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.StandbySelector;
-import org.trestle.cluster.state.StateDirectory;
+import org.trestle.cluster.state.StateMachineSessionDirectory;
 import org.trestle.cluster.state.StateMachineTables;
-import org.trestle.store.replica.CommittedRecordDispatcher;
+import org.trestle.store.replica.CommittedStoreWriteDispatcher;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.BareJid;
@@ -224,15 +224,15 @@ final class TestCluster implements AutoCloseable {
     final class Node extends TestNodeBus implements Cluster {
         final ReplicatedLog end;
         final StateMachineTables tables;
-        final StateDirectory directory;
+        final StateMachineSessionDirectory directory;
         final StandbySelector standbys;
         private final ClusterState state;
         final Map<String, Function<byte[], CompletionStage<byte[]>>> answers = new ConcurrentHashMap<>();
         final CallBridges callBridges;
         final Accounts accounts;
-        final CommittedRecordDispatcher records = new CommittedRecordDispatcher(null);
+        final CommittedStoreWriteDispatcher records = new CommittedStoreWriteDispatcher(null);
         final ReplicatedStore store;
-        final ServerCore core;
+        final RoutingAndSessionWiring core;
         final SimpleMeterRegistry registry = new SimpleMeterRegistry();
         final long epoch;
         private final MemberRecord member;
@@ -255,7 +255,7 @@ final class TestCluster implements AutoCloseable {
             state = log.join(id, records);
             ApplyBarrier others = log::everywhere;
             tables = new StateMachineTables(state, () -> end, others).declaredOnly();
-            directory = new StateDirectory(state, () -> end, () -> id, others);
+            directory = new StateMachineSessionDirectory(state, () -> end, () -> id, others);
             standbys = new StandbySelector(state, tables, () -> id);
             NodeAddress address = new NodeAddress("127.0.0." + (index + 1), 5290);
             member = new MemberRecord(id, "node" + index, address, address);
@@ -266,7 +266,7 @@ final class TestCluster implements AutoCloseable {
             accounts = new ReplicatedAccountStore(tables, derivation, timers::now);
             // Its periodic work is not started, because tests that advance the clock count log entries.
             store = new ReplicatedStore(records, this, timers, registry);
-            core = new ServerCore(new ServerCore.Dependencies(
+            core = new RoutingAndSessionWiring(new RoutingAndSessionWiring.Dependencies(
                     this,
                     store,
                     new NoMechanisms(),
@@ -359,7 +359,7 @@ final class TestCluster implements AutoCloseable {
         }
 
         @Override
-        public Directory directory() {
+        public ClusterSessionDirectory directory() {
             return directory;
         }
 
@@ -424,7 +424,7 @@ final class TestCluster implements AutoCloseable {
         }
 
         @Override
-        public Subscription onServing(Consumer<Boolean> listener) {
+        public ListenerRegistration onServing(Consumer<Boolean> listener) {
             servingListeners.add(listener);
             listener.accept(serving);
             return () -> servingListeners.remove(listener);

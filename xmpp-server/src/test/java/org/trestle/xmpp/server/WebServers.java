@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.net.port.DetectionLimits;
+import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.web.BoshRoute;
 import org.trestle.node.web.XmppWebSocketRoute;
@@ -51,7 +51,10 @@ abstract class WebServers extends RealServers {
                             loops,
                             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                             new SharedPort.Settings(
-                                    List.of(httpServer), "the port", ProxyProtocol.none(), DetectionLimits.DEFAULT))
+                                    List.of(httpServer),
+                                    "the port",
+                                    ProxyProtocol.none(),
+                                    ProtocolDetectionLimits.DEFAULT))
                     .toCompletableFuture()
                     .get(90, TimeUnit.SECONDS));
         }

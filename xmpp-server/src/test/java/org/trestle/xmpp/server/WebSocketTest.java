@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.trestle.net.Admission;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.xmpp.stream.StreamError;
 
 /** Tests complete servers with both WebSocket and TCP clients. */
@@ -68,7 +68,7 @@ final class WebSocketTest extends WebServers {
         for (int i = 0; i < 2 * MAX_UNAUTHENTICATED_CONNECTIONS; i++) {
             all.add(WebWire.client(port(0), "user" + i, "r"));
         }
-        assertEquals(0, httpServers.get(0).arrivals().total(Admission.Event.DISPLACED));
+        assertEquals(0, httpServers.get(0).arrivals().total(ListenerConnectionLimiter.Event.DISPLACED));
         assertEquals(
                 2 * MAX_UNAUTHENTICATED_CONNECTIONS,
                 servers.get(0).web().endpoint().connections());

@@ -15,17 +15,17 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.trestle.net.Admission;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerTls;
-import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.turn.policy.IpNetwork;
 import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.component.ComponentPortListener;
 import org.trestle.xmpp.stream.component.ComponentSettings;
-import org.trestle.xmpp.stream.transport.tcp.StreamServer;
+import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
 import org.trestle.xmpp.stream.transport.tcp.XmppTls;
 
 /** Tests the client and component ports behind a load balancer that uses the PROXY protocol. */
@@ -57,15 +57,15 @@ final class BalancedPortTest {
         return "PROXY TCP4 " + client + " 192.0.2.1 40000 5222\r\n";
     }
 
-    private StreamServer clientPort(ProxyProtocol proxies) {
+    private TcpXmppStreamAcceptor clientPort(ProxyProtocol proxies) {
         ClientSettings settings =
-                new ClientSettings(false, 3, StreamLimits.DEFAULT, HandshakeGate.unlimited(), proxies);
+                new ClientSettings(false, 3, StreamLimits.DEFAULT, ConcurrentHandshakeLimiter.unlimited(), proxies);
         return ClientPortListener.open(loops, ANY_PORT, settings, () -> tls, host)
                 .toCompletableFuture()
                 .join();
     }
 
-    private WireClient connect(StreamServer port) throws IOException {
+    private WireClient connect(TcpXmppStreamAcceptor port) throws IOException {
         WireClient client = new WireClient(port.address());
         connections.add(client);
         return client;
@@ -101,7 +101,7 @@ final class BalancedPortTest {
 
     @Test
     void limitsEachClientInsteadOfTheBalancer() throws Exception {
-        StreamServer port = clientPort(loopback);
+        TcpXmppStreamAcceptor port = clientPort(loopback);
         int clients = StreamLimits.DEFAULT.maxUnauthenticatedPerPeer() + 50;
         for (int each = 0; each < clients; each++) {
             connect(port);
@@ -113,14 +113,14 @@ final class BalancedPortTest {
                     .until("</stream:features>");
         }
         assertEquals(clients, port.endpoint().connections());
-        assertEquals(0, port.endpoint().arrivals().total(Admission.Event.DISPLACED));
+        assertEquals(0, port.endpoint().arrivals().total(ListenerConnectionLimiter.Event.DISPLACED));
     }
 
     @Test
     void componentMayOmitTlsOnlyFromListedNetworks() throws Exception {
         ComponentSettings settings =
                 new ComponentSettings(List.of(IpNetwork.of("10.1.0.0/16")), StreamLimits.DEFAULT, loopback);
-        StreamServer port = ComponentPortListener.open(loops, ANY_PORT, settings, () -> tls, host)
+        TcpXmppStreamAcceptor port = ComponentPortListener.open(loops, ANY_PORT, settings, () -> tls, host)
                 .toCompletableFuture()
                 .join();
         connect(port).send(header("127.0.0.1") + COMPONENT_OPEN).until("must use TLS");

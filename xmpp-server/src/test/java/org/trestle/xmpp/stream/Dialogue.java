@@ -31,9 +31,9 @@ import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
 import org.trestle.xmpp.stream.component.ComponentPortListener;
 import org.trestle.xmpp.stream.component.ComponentSettings;
-import org.trestle.xmpp.stream.transport.WebClient;
-import org.trestle.xmpp.stream.transport.tcp.StreamServer;
+import org.trestle.xmpp.stream.transport.HttpTransportSecurity;
 import org.trestle.xmpp.stream.transport.tcp.TcpTransport;
+import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
 import org.trestle.xmpp.stream.transport.websocket.WebSocketTransport;
 
 /**
@@ -81,7 +81,7 @@ final class Dialogue {
     private List<IpNetwork> networks = List.of();
     private InetSocketAddress peer = new InetSocketAddress("127.0.0.1", 40000);
     private boolean login;
-    private @Nullable WebClient web;
+    private @Nullable HttpTransportSecurity web;
     private EmbeddedChannel channel = new EmbeddedChannel();
 
     Dialogue(boolean byteByByte, Supplier<SslContext> tls) {
@@ -114,7 +114,7 @@ final class Dialogue {
             case "component" -> component = true;
             case "plain" -> tlsRequired = false;
             case "login" -> login = true;
-            case "websocket" -> web = new WebClient(peer, words[1].equals("https"), "example.com:8443");
+            case "websocket" -> web = new HttpTransportSecurity(peer, words[1].equals("https"), "example.com:8443");
             case "peer" -> peer = new InetSocketAddress(words[1], 40000);
             case "networks" -> networks = List.of(IpNetwork.of(words[1]));
             case "refuse" -> host.accepting = false;
@@ -140,10 +140,10 @@ final class Dialogue {
             channel.pipeline().addLast(streams.webSocket(channel, web, () -> host.events.add("known")));
             return;
         }
-        StreamServer.Connections connections = component
+        TcpXmppStreamAcceptor.Connections connections = component
                 ? ComponentPortListener.connections(new ComponentSettings(networks, limits), host)
                 : ClientPortListener.connections(new ClientSettings(required, 3, limits), host);
-        channel.pipeline().addLast(new StreamServer.Initializer(limits, tls, connections));
+        channel.pipeline().addLast(new TcpXmppStreamAcceptor.Initializer(limits, tls, connections));
         if (login) {
             send(OPEN);
             send("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>AGp1bGlldABzZWNyZXQ=</auth>");
@@ -210,7 +210,7 @@ final class Dialogue {
         return Objects.requireNonNull(host.stream);
     }
 
-    private StreamCore carried() {
+    private StreamLifecycleHandler carried() {
         WebSocketTransport framed = channel.pipeline().get(WebSocketTransport.class);
         return framed != null ? framed.stream() : channel.pipeline().get(TcpTransport.class).stream();
     }

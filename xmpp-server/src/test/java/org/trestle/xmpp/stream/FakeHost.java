@@ -151,7 +151,7 @@ public final class FakeHost implements ClientStreamBackend, ComponentStreamBacke
         return CompletableFuture.completedStage(verdict);
     }
 
-    private final class Echo implements StreamListener, StreamManagement {
+    private final class Echo implements StreamListener, StreamManagementCallbacks {
         private final XmppStream stream;
         private final Jid self;
         private boolean counting;
@@ -180,7 +180,7 @@ public final class FakeHost implements ClientStreamBackend, ComponentStreamBacke
         }
 
         @Override
-        public StreamManagement management() {
+        public StreamManagementCallbacks management() {
             return this;
         }
 

@@ -12,8 +12,8 @@ import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.component.ComponentPortListener;
 import org.trestle.xmpp.stream.component.ComponentSettings;
-import org.trestle.xmpp.stream.transport.tcp.StreamServer;
 import org.trestle.xmpp.stream.transport.tcp.TcpTransport;
+import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
 
 /** A peer on an in-memory channel. It measures the memory that the server retains for it. */
 final class HostilePeer {
@@ -48,13 +48,13 @@ final class HostilePeer {
 
     HostilePeer(Kind kind) {
         StreamLimits limits = StreamLimits.DEFAULT;
-        StreamServer.Connections connections = kind == Kind.COMPONENT
+        TcpXmppStreamAcceptor.Connections connections = kind == Kind.COMPONENT
                 ? ComponentPortListener.connections(new ComponentSettings(List.of(), limits), host)
                 : ClientPortListener.connections(new ClientSettings(false, 3, limits), host);
         channel.config().setAllocator(allocator);
         channel.register();
         channel.freezeTime();
-        StreamServer.Initializer initializer = new StreamServer.Initializer(
+        TcpXmppStreamAcceptor.Initializer initializer = new TcpXmppStreamAcceptor.Initializer(
                 limits,
                 () -> {
                     throw new IllegalStateException("no TLS here");

@@ -36,20 +36,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.auth.sasl.SaslConnectionProperties;
-import org.trestle.net.Admission;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerTls;
 import org.trestle.net.admission.BusyGate;
-import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.admission.HandshakeLimits;
-import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.component.ComponentPortListener;
 import org.trestle.xmpp.stream.component.ComponentSettings;
-import org.trestle.xmpp.stream.transport.tcp.StreamServer;
+import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
 import org.trestle.xmpp.stream.transport.tcp.XmppTls;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.XmlLimits;
@@ -65,8 +65,8 @@ final class PortTest {
 
     private final FakeHost host = new FakeHost();
     private final AtomicReference<TestCertificate> certificate = new AtomicReference<>(FIRST);
-    private @Nullable StreamServer clients;
-    private @Nullable StreamServer components;
+    private @Nullable TcpXmppStreamAcceptor clients;
+    private @Nullable TcpXmppStreamAcceptor components;
 
     @BeforeAll
     static void findsLeaks() {
@@ -256,7 +256,7 @@ final class PortTest {
 
     @Test
     void limitsUnauthenticatedConnectionsPerAddress() throws Exception {
-        HandshakeGate stoppedClock = new HandshakeGate(
+        ConcurrentHandshakeLimiter stoppedClock = new ConcurrentHandshakeLimiter(
                 new HandshakeLimits(10, 10, 10, 10), address -> false, () -> 0, new SimpleMeterRegistry());
         ClientSettings settings = new ClientSettings(
                 false, 3, limits(10, 2, Duration.ofSeconds(10), Duration.ofSeconds(30)), stoppedClock);
@@ -270,14 +270,14 @@ final class PortTest {
                     try (WireClient four = connect()) {
                         assertTrue(four.rest().contains("<resource-constraint"), "handshakes in progress are kept");
                     }
-                    assertEquals(1, clients().endpoint().arrivals().total(Admission.Event.DISPLACED));
+                    assertEquals(1, clients().endpoint().arrivals().total(ListenerConnectionLimiter.Event.DISPLACED));
                 }
             }
         }
     }
 
     private void awaitArrivals(int count) throws Exception {
-        while (clients().endpoint().arrivals().total(Admission.Event.CONNECTED) < count) {
+        while (clients().endpoint().arrivals().total(ListenerConnectionLimiter.Event.CONNECTED) < count) {
             GROUP.submit(() -> {}).get();
         }
     }
@@ -310,7 +310,7 @@ final class PortTest {
             try (WireClient two = connect()) {
                 assertTrue(two.rest().contains("<resource-constraint"));
             }
-            assertEquals(1, clients().endpoint().arrivals().total(Admission.Event.REFUSED_FULL));
+            assertEquals(1, clients().endpoint().arrivals().total(ListenerConnectionLimiter.Event.REFUSED_FULL));
             assertEquals(1, clients().endpoint().connections());
         }
     }
@@ -444,7 +444,7 @@ final class PortTest {
         return new WireClient(clients().address());
     }
 
-    private StreamServer clients() {
+    private TcpXmppStreamAcceptor clients() {
         return Objects.requireNonNull(clients);
     }
 
@@ -463,7 +463,7 @@ final class PortTest {
 
     @Test
     void incompleteElementsOfManyConnectionsShareOneBudget() throws Exception {
-        BufferBudgets budgets = BufferBudgets.of(20_000, 20_000, 1, new SimpleMeterRegistry());
+        ConnectionResourceBudgets budgets = ConnectionResourceBudgets.of(20_000, 20_000, 1, new SimpleMeterRegistry());
         StreamLimits usual = StreamLimits.DEFAULT;
         StreamLimits limits = new StreamLimits(
                 usual.beforeAuthentication(),

@@ -43,7 +43,7 @@ import org.trestle.net.ServerTls.Provider;
 import org.trestle.net.TlsExporter;
 import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
-import org.trestle.xmpp.stream.transport.tcp.StreamServer;
+import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
 import org.trestle.xmpp.stream.transport.tcp.XmppTls;
 
 /** Tests the TLS properties of streams with each TLS provider. */
@@ -55,7 +55,7 @@ final class TlsTest {
     private static final EventLoopGroup GROUP = NettyTransportSelector.group(2, "tls-test");
 
     private final FakeHost host = new FakeHost();
-    private @Nullable StreamServer clients;
+    private @Nullable TcpXmppStreamAcceptor clients;
     private @Nullable SslContext tls;
 
     /** The domain that the latest handshake requested. */

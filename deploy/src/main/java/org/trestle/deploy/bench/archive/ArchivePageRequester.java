@@ -5,12 +5,12 @@ import java.time.temporal.ChronoUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.deploy.bench.client.Conversation;
+import org.trestle.deploy.bench.client.ClosedLoopTrafficSource;
 import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.client.XmlTextSearch;
 
 /** Requests pages of one client's archive (XEP-0313), and verifies that each is full and in order. */
-final class ArchivePageRequester implements Conversation {
+final class ArchivePageRequester implements ClosedLoopTrafficSource {
     static final int PAGE_MESSAGES = 50;
     private static final String RSM = "<set xmlns='http://jabber.org/protocol/rsm'><max>" + PAGE_MESSAGES + "</max>";
 

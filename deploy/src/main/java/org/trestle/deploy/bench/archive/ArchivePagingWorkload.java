@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.client.ClientEndpoint;
-import org.trestle.deploy.bench.client.DirectChat;
 import org.trestle.deploy.bench.client.LoadGenerator;
+import org.trestle.deploy.bench.client.OneToOneChatTraffic;
 import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.client.TrafficDriver;
 import org.trestle.deploy.bench.client.TrafficMeasurement;
@@ -141,8 +141,8 @@ final class ArchivePagingWorkload implements Workload<XmppBenchmarkServer> {
 
     private static void archiveOriginals(XmppBenchmarkServer server) throws IOException {
         try (LoadGenerator generator = new LoadGenerator()) {
-            List<DirectChat> chats =
-                    DirectChat.ring(generator, generator.login(ClientEndpoint.tcp(server), XmppBenchmarkServer.USERS));
+            List<OneToOneChatTraffic> chats = OneToOneChatTraffic.ring(
+                    generator, generator.login(ClientEndpoint.tcp(server), XmppBenchmarkServer.USERS));
             generator.forEach(
                     chats.size(),
                     READERS,

@@ -8,8 +8,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.client.ClientEndpoint;
-import org.trestle.deploy.bench.client.DirectChat;
 import org.trestle.deploy.bench.client.LoadGenerator;
+import org.trestle.deploy.bench.client.OneToOneChatTraffic;
 import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.client.TrafficDriver;
 import org.trestle.deploy.bench.client.TrafficMeasurement;
@@ -65,7 +65,7 @@ final class ArchivedChatWorkload implements Workload<XmppBenchmarkServer> {
     public Sample run(XmppBenchmarkServer server) throws IOException {
         try (LoadGenerator generator = new LoadGenerator()) {
             List<ResumableClient> senders = generator.login(ClientEndpoint.tcp(server), clients);
-            List<DirectChat> chats = DirectChat.ring(generator, senders);
+            List<OneToOneChatTraffic> chats = OneToOneChatTraffic.ring(generator, senders);
             TrafficDriver driver = new TrafficDriver(generator, server.processes());
             driver.add(chats);
             driver.saturate(clients);

@@ -6,8 +6,8 @@ import java.util.List;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.client.ClientEndpoint;
-import org.trestle.deploy.bench.client.DirectChat;
 import org.trestle.deploy.bench.client.LoadGenerator;
+import org.trestle.deploy.bench.client.OneToOneChatTraffic;
 import org.trestle.deploy.bench.client.TrafficDriver;
 import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
@@ -55,7 +55,7 @@ final class IdleNodeWorkload implements Workload<XmppBenchmarkServer> {
     public Sample run(XmppBenchmarkServer server) throws IOException {
         try (LoadGenerator generator = new LoadGenerator()) {
             TrafficDriver driver = new TrafficDriver(generator, server.processes());
-            driver.add(DirectChat.ring(generator, generator.login(ClientEndpoint.tcp(server), CLIENTS)));
+            driver.add(OneToOneChatTraffic.ring(generator, generator.login(ClientEndpoint.tcp(server), CLIENTS)));
             driver.pace(MESSAGES_PER_SECOND);
             generator.pause(CHAT_TIME);
             driver.drain();

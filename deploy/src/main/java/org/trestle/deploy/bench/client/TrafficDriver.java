@@ -12,7 +12,7 @@ public final class TrafficDriver {
     private final List<Long> processes;
 
     // The remaining fields are confined to the event loop.
-    private final ArrayDeque<Conversation> idle = new ArrayDeque<>();
+    private final ArrayDeque<ClosedLoopTrafficSource> idle = new ArrayDeque<>();
     /**
      * The scheduled send times of the messages that are late because no conversation was idle. Used only when sending
      * at a fixed rate.
@@ -33,7 +33,7 @@ public final class TrafficDriver {
         this.processes = processes;
     }
 
-    public void add(List<? extends Conversation> conversations) throws IOException {
+    public void add(List<? extends ClosedLoopTrafficSource> conversations) throws IOException {
         generator.run(() -> idle.addAll(conversations));
     }
 
@@ -73,7 +73,7 @@ public final class TrafficDriver {
      * that it includes any time for which a stalled server delayed the sending.
      */
     private void send(long due) {
-        Conversation conversation = idle.remove();
+        ClosedLoopTrafficSource conversation = idle.remove();
         inFlight++;
         conversation.sendNext(() -> {
             long now = System.nanoTime();
@@ -106,9 +106,9 @@ public final class TrafficDriver {
             delays.clear();
             return delivered;
         });
-        CpuReading before = CpuReading.take(processes);
+        CpuTimeSample before = CpuTimeSample.take(processes);
         generator.pause(Duration.ofSeconds(seconds));
-        CpuReading used = CpuReading.take(processes).since(before);
+        CpuTimeSample used = CpuTimeSample.take(processes).since(before);
         TrafficMeasurement measurement = generator.call(() -> new TrafficMeasurement(
                 delivered - deliveredBefore, used, delays.percentile(0.5), delays.percentile(0.99)));
         if (measurement.messages() == 0) {

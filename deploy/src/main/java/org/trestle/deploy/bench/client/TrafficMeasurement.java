@@ -6,7 +6,7 @@ import java.util.Locale;
  * The result of one measurement period: the number of delivered messages, the CPU time used, and the latency until a
  * message reached its last recipient.
  */
-public record TrafficMeasurement(long messages, CpuReading cpu, double medianMillis, double p99Millis) {
+public record TrafficMeasurement(long messages, CpuTimeSample cpu, double medianMillis, double p99Millis) {
 
     public double microsPerMessage() {
         return (double) cpu.serverMicros() / messages;

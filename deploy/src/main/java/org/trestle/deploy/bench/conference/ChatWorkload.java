@@ -3,12 +3,12 @@ package org.trestle.deploy.bench.conference;
 import java.io.IOException;
 import java.util.List;
 import org.trestle.deploy.bench.client.ClientEndpoint;
-import org.trestle.deploy.bench.client.DirectChat;
 import org.trestle.deploy.bench.client.LoadGenerator;
+import org.trestle.deploy.bench.client.OneToOneChatTraffic;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** Direct messages between TLS clients, each of which has at most one message in flight. */
-final class ChatWorkload extends TrafficWorkload {
+final class ChatWorkload extends LoadLevelSweepWorkload {
 
     ChatWorkload(ConferenceOptions options, double fsyncMillis) {
         super(options, fsyncMillis, options.chatClients(), options.chatWarmUpSeconds(), "clients");
@@ -20,8 +20,8 @@ final class ChatWorkload extends TrafficWorkload {
     }
 
     @Override
-    List<DirectChat> open(LoadGenerator generator, XmppBenchmarkServer server, int first, int count)
+    List<OneToOneChatTraffic> open(LoadGenerator generator, XmppBenchmarkServer server, int first, int count)
             throws IOException {
-        return DirectChat.ring(generator, generator.login(ClientEndpoint.tcp(server), count));
+        return OneToOneChatTraffic.ring(generator, generator.login(ClientEndpoint.tcp(server), count));
     }
 }

@@ -9,9 +9,9 @@ import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.client.ClientEndpoint;
-import org.trestle.deploy.bench.client.CpuReading;
-import org.trestle.deploy.bench.client.DirectChat;
+import org.trestle.deploy.bench.client.CpuTimeSample;
 import org.trestle.deploy.bench.client.LoadGenerator;
+import org.trestle.deploy.bench.client.OneToOneChatTraffic;
 import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.client.XmlTextSearch;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
@@ -88,7 +88,7 @@ final class ClientAndRoomMemoryWorkload implements Workload<XmppBenchmarkServer>
     private SecondaryResult measureRooms(
             LoadGenerator generator, XmppBenchmarkServer server, List<ResumableClient> all, long memoryBefore)
             throws IOException {
-        CpuReading before = CpuReading.take(server.processes());
+        CpuTimeSample before = CpuTimeSample.take(server.processes());
         // A client creates one room at a time, because it has only one stanza handler.
         for (int first = 0; first < rooms; first += all.size()) {
             int offset = first;
@@ -98,7 +98,7 @@ final class ClientAndRoomMemoryWorkload implements Workload<XmppBenchmarkServer>
                     i -> createRoom(all.get(i), "room" + (offset + i) + "@" + XmppBenchmarkServer.ROOMS),
                     "the creation of the rooms");
         }
-        CpuReading used = CpuReading.take(server.processes()).since(before);
+        CpuTimeSample used = CpuTimeSample.take(server.processes()).since(before);
         long memory = server.settledMemoryBytes();
         return new SecondaryResult(
                 String.format(Locale.ROOT, "%,d rooms, KiB/room", rooms),
@@ -119,7 +119,7 @@ final class ClientAndRoomMemoryWorkload implements Workload<XmppBenchmarkServer>
             if (stanza.contains("<subject")) {
                 client.send(MeetingStanzas.unlock(room));
             } else if (stanza.startsWith("<iq")) {
-                client.send(DirectChat.message(room, "groupchat", 1));
+                client.send(OneToOneChatTraffic.message(room, "groupchat", 1));
             } else if (XmlTextSearch.sequence(stanza) == 1) {
                 created.complete(null);
             }

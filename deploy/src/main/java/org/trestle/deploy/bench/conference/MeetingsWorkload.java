@@ -11,7 +11,7 @@ import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** Many small meetings over WebSocket, whose participants are spread over the nodes. */
-final class MeetingsWorkload extends TrafficWorkload {
+final class MeetingsWorkload extends LoadLevelSweepWorkload {
     private static final int PARALLEL_OPENINGS = 100;
 
     private String focus = "";
@@ -31,26 +31,27 @@ final class MeetingsWorkload extends TrafficWorkload {
     }
 
     @Override
-    List<Meeting> open(LoadGenerator generator, XmppBenchmarkServer server, int first, int count) throws IOException {
+    List<SimulatedMeeting> open(LoadGenerator generator, XmppBenchmarkServer server, int first, int count)
+            throws IOException {
         if (first == 0) {
             focus = FocusComponent.connect(generator, server);
         }
         List<ResumableClient> clients =
-                generator.login(ClientEndpoint.webSockets(server), count * Meeting.PARTICIPANTS);
-        List<Meeting> meetings = generator.call(() -> IntStream.range(0, count)
+                generator.login(ClientEndpoint.webSockets(server), count * SimulatedMeeting.PARTICIPANTS);
+        List<SimulatedMeeting> meetings = generator.call(() -> IntStream.range(0, count)
                 .mapToObj(i -> meeting(
                         generator,
                         first + i,
-                        clients.subList(i * Meeting.PARTICIPANTS, (i + 1) * Meeting.PARTICIPANTS)))
+                        clients.subList(i * SimulatedMeeting.PARTICIPANTS, (i + 1) * SimulatedMeeting.PARTICIPANTS)))
                 .toList());
         generator.forEach(count, PARALLEL_OPENINGS, i -> meetings.get(i).open(), "the opening of the meetings");
         return meetings;
     }
 
-    private Meeting meeting(LoadGenerator generator, int number, List<ResumableClient> clients) {
+    private SimulatedMeeting meeting(LoadGenerator generator, int number, List<ResumableClient> clients) {
         List<Consumer<String>> senders =
                 clients.stream().<Consumer<String>>map(client -> client::send).toList();
-        Meeting meeting = new Meeting(number, focus, senders, generator::fail);
+        SimulatedMeeting meeting = new SimulatedMeeting(number, focus, senders, generator::fail);
         for (int i = 0; i < clients.size(); i++) {
             int participant = i;
             clients.get(i).onStanza(stanza -> meeting.received(participant, stanza));

@@ -6,10 +6,10 @@ import java.util.Locale;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.client.ClientEndpoint;
-import org.trestle.deploy.bench.client.CpuReading;
+import org.trestle.deploy.bench.client.CpuTimeSample;
 import org.trestle.deploy.bench.client.DeliveryOrderVerifier;
-import org.trestle.deploy.bench.client.DirectChat;
 import org.trestle.deploy.bench.client.LoadGenerator;
+import org.trestle.deploy.bench.client.OneToOneChatTraffic;
 import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
@@ -56,9 +56,9 @@ final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
             if (server instanceof TrestleXmppServer cluster) {
                 return failOver(generator, cluster);
             }
-            CpuReading before = CpuReading.take(server.processes());
+            CpuTimeSample before = CpuTimeSample.take(server.processes());
             generator.login(ClientEndpoint.tcp(server), sessions);
-            return result("logged in", CpuReading.take(server.processes()).since(before), generator.retries());
+            return result("logged in", CpuTimeSample.take(server.processes()).since(before), generator.retries());
         }
     }
 
@@ -86,7 +86,7 @@ final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
         });
         List<Long> processes = cluster.processes().subList(1, nodes.size());
         int retriesBefore = generator.retries();
-        CpuReading before = CpuReading.take(processes);
+        CpuTimeSample before = CpuTimeSample.take(processes);
         cluster.killFirstNode();
         generator.run(() -> sendToAll(senders, clients, MESSAGES_PER_SESSION));
         generator.forEach(
@@ -94,7 +94,7 @@ final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
                 LoadGenerator.PARALLEL_LOGINS,
                 i -> clients.get(i).resumeAt(survivors.get(i % survivors.size())),
                 "the resumptions");
-        CpuReading used = CpuReading.take(processes).since(before);
+        CpuTimeSample used = CpuTimeSample.take(processes).since(before);
 
         awaitDeliveries(generator, deliveries, MESSAGES_PER_SESSION);
         generator.awaitAcknowledgements();
@@ -106,7 +106,7 @@ final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
     private static void sendToAll(List<ResumableClient> senders, List<ResumableClient> clients, int sequence) {
         for (int i = 0; i < clients.size(); i++) {
             senders.get(i % senders.size())
-                    .send(DirectChat.message(clients.get(i).jid(), "chat", sequence));
+                    .send(OneToOneChatTraffic.message(clients.get(i).jid(), "chat", sequence));
         }
     }
 
@@ -117,7 +117,7 @@ final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
                 "messages that were never delivered");
     }
 
-    private Sample result(String outcome, CpuReading used, int retries) {
+    private Sample result(String outcome, CpuTimeSample used, int retries) {
         return new Sample(
                 used.seconds(),
                 String.format(

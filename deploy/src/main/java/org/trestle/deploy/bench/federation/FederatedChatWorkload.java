@@ -6,8 +6,8 @@ import java.util.Locale;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.client.ClientEndpoint;
-import org.trestle.deploy.bench.client.DirectChat;
 import org.trestle.deploy.bench.client.LoadGenerator;
+import org.trestle.deploy.bench.client.OneToOneChatTraffic;
 import org.trestle.deploy.bench.client.TrafficDriver;
 import org.trestle.deploy.bench.client.TrafficMeasurement;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
@@ -43,7 +43,7 @@ record FederatedChatWorkload(int pairs, int measuredSeconds, int warmUpSeconds) 
                     ClientEndpoint.tcp(servers.first()).get(0),
                     ClientEndpoint.tcp(servers.second()).get(0));
             TrafficDriver driver = new TrafficDriver(generator, servers.processes());
-            driver.add(DirectChat.ring(generator, generator.login(alternating, 2 * pairs)));
+            driver.add(OneToOneChatTraffic.ring(generator, generator.login(alternating, 2 * pairs)));
             driver.saturate(2 * pairs);
             generator.pause(servers.first().warmUp(warmUpSeconds));
             TrafficMeasurement measured = driver.measure(measuredSeconds);

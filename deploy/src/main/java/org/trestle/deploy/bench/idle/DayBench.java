@@ -72,7 +72,7 @@ public final class DayBench {
     }
 
     private static MemoryReport measured(Path distribution, Path scratch, Options options) throws IOException {
-        Map<String, String> clock = FastClock.environment(options.faster);
+        Map<String, String> clock = FaketimeClockAccelerator.environment(options.faster);
         try (IdleCluster cluster = IdleCluster.form(distribution, scratch)) {
             cluster.restartAll(clock);
             List<Long> processes = cluster.ids();
@@ -80,7 +80,7 @@ public final class DayBench {
             List<List<Long>> memory = watched(cluster, options);
             long elections = cluster.term() - term;
             cluster.stop();
-            FastClock.deleteSharedMemory(processes);
+            FaketimeClockAccelerator.deleteSharedMemory(processes);
             return new MemoryReport(options.faster, cluster.uptime(), elections, memory);
         }
     }

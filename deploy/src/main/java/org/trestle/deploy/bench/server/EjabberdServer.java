@@ -211,21 +211,21 @@ public final class EjabberdServer implements XmppBenchmarkServer {
             return;
         }
         Path file = directory.resolve("roster");
-        for (int i = 0; i < RosterAccounts.COUNT; i++) {
+        for (int i = 0; i < RosterBenchmarkAccounts.COUNT; i++) {
             Files.writeString(file, roster(i));
             call(
                     "push_roster",
                     "{\"file\":\"%s\",\"user\":\"%s\",\"host\":\"%s\"}"
-                            .formatted(file, RosterAccounts.name(i), settings.domain()));
+                            .formatted(file, RosterBenchmarkAccounts.name(i), settings.domain()));
         }
         rostersCreated = true;
     }
 
     /** Returns a roster as the Erlang term that push_roster reads: user, server, group and name. */
     private String roster(int number) {
-        return RosterAccounts.of(number).stream()
-                .map(contact ->
-                        "{\"%s\", \"%s\", \"\", \"\"}".formatted(RosterAccounts.name(contact), settings.domain()))
+        return RosterBenchmarkAccounts.of(number).stream()
+                .map(contact -> "{\"%s\", \"%s\", \"\", \"\"}"
+                        .formatted(RosterBenchmarkAccounts.name(contact), settings.domain()))
                 .collect(Collectors.joining(",\n", "[", "].\n"));
     }
 

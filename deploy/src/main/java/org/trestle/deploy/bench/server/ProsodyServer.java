@@ -53,8 +53,8 @@ public final class ProsodyServer implements XmppBenchmarkServer {
             Files.writeString(accounts.resolve(name + ".dat"), credentials);
         }
         Path rosters = Files.createDirectories(accounts.resolveSibling("roster"));
-        for (int i = 0; settings.singleAddress() && i < RosterAccounts.COUNT; i++) {
-            Files.writeString(rosters.resolve(RosterAccounts.name(i) + ".dat"), roster(i));
+        for (int i = 0; settings.singleAddress() && i < RosterBenchmarkAccounts.COUNT; i++) {
+            Files.writeString(rosters.resolve(RosterBenchmarkAccounts.name(i) + ".dat"), roster(i));
         }
         Path key = directory.resolve("bench.key");
         Path certificate = directory.resolve("bench.crt");
@@ -152,9 +152,9 @@ public final class ProsodyServer implements XmppBenchmarkServer {
 
     private static String roster(int number) {
         StringBuilder text = new StringBuilder("return {\n\t[false] = { [\"version\"] = 1; [\"pending\"] = {}; };\n");
-        for (int contact : RosterAccounts.of(number)) {
+        for (int contact : RosterBenchmarkAccounts.of(number)) {
             text.append("\t[\"")
-                    .append(RosterAccounts.jid(contact))
+                    .append(RosterBenchmarkAccounts.jid(contact))
                     .append("\"] = { [\"subscription\"] = \"both\"; [\"groups\"] = {}; };\n");
         }
         return text.append("};\n").toString();

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
  * The server settings that differ between the benchmarks.
  *
  * @param singleAddress whether the server must accept many plaintext clients from a single IP address. Such a server
- *     also has the accounts with rosters ({@link RosterAccounts}).
+ *     also has the accounts with rosters ({@link RosterBenchmarkAccounts}).
  * @param archives whether and where the server archives messages between accounts (XEP-0313)
  * @param site 1 or 2 for the two servers that federate with each other, or 0 for a server without federation
  */
@@ -49,8 +49,8 @@ public record ServerSettings(boolean singleAddress, Archives archives, int site)
     List<String> accounts() {
         return Stream.concat(
                         IntStream.range(0, XmppBenchmarkServer.USERS).mapToObj(i -> "u" + i),
-                        IntStream.range(0, singleAddress ? RosterAccounts.COUNT : 0)
-                                .mapToObj(RosterAccounts::name))
+                        IntStream.range(0, singleAddress ? RosterBenchmarkAccounts.COUNT : 0)
+                                .mapToObj(RosterBenchmarkAccounts::name))
                 .toList();
     }
 }

@@ -156,9 +156,10 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
             return;
         }
         StringBuilder contacts = new StringBuilder();
-        for (int i = 0; i < RosterAccounts.COUNT; i++) {
-            contacts.append(RosterAccounts.jid(i));
-            RosterAccounts.of(i).forEach(contact -> contacts.append(',').append(RosterAccounts.jid(contact)));
+        for (int i = 0; i < RosterBenchmarkAccounts.COUNT; i++) {
+            contacts.append(RosterBenchmarkAccounts.jid(i));
+            RosterBenchmarkAccounts.of(i)
+                    .forEach(contact -> contacts.append(',').append(RosterBenchmarkAccounts.jid(contact)));
             contacts.append('\n');
         }
         Path csv = directory.resolve("contacts.csv");

@@ -10,7 +10,7 @@ import org.trestle.deploy.bench.ResourceUsage;
 
 /**
  * An XMPP server under test. It has the domain {@value #DOMAIN}, two components, rooms at {@value #ROOMS}, and the
- * users u0, u1, and so on plus the {@link RosterAccounts}, all with the same password.
+ * users u0, u1, and so on plus the {@link RosterBenchmarkAccounts}, all with the same password.
  */
 public interface XmppBenchmarkServer extends BenchmarkServer {
     String DOMAIN = "bench.test";
@@ -80,7 +80,7 @@ public interface XmppBenchmarkServer extends BenchmarkServer {
     }
 
     /**
-     * Creates the rosters of the {@link RosterAccounts} if necessary. This is called before they log in and is not measured.
+     * Creates the rosters of the {@link RosterBenchmarkAccounts} if necessary. This is called before they log in and is not measured.
      */
     void createRosters() throws IOException;
 

@@ -47,15 +47,15 @@ final class AllocationMemoryWorkload implements Workload<TurnBenchmarkServer> {
     @Override
     public Sample run(TurnBenchmarkServer server) throws IOException {
         for (int i = 0; i < WARM_UPS; i++) {
-            try (TurnLoad load = new TurnLoad(false)) {
-                load.open(WARM_UP, ClientLink.Kind.UDP, server.plain(), null, true);
+            try (TurnLoadGenerator load = new TurnLoadGenerator(false)) {
+                load.open(WARM_UP, LoadClientTransport.Kind.UDP, server.plain(), null, true);
             }
         }
         server.collect();
         OptionalLong usedBefore = server.bytesInUse();
         long sizeBefore = size(server);
-        try (TurnLoad load = new TurnLoad(false)) {
-            load.open(HELD, ClientLink.Kind.UDP, server.plain(), null, true);
+        try (TurnLoadGenerator load = new TurnLoadGenerator(false)) {
+            load.open(HELD, LoadClientTransport.Kind.UDP, server.plain(), null, true);
             long sizeAfter = size(server);
             server.collect();
             OptionalLong usedAfter = server.bytesInUse();

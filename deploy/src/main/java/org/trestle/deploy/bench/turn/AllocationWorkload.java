@@ -60,10 +60,10 @@ final class AllocationWorkload implements Workload<TurnBenchmarkServer> {
     private record Opened(long cpuMicros, long nanos) {}
 
     private static Opened open(TurnBenchmarkServer server) throws IOException {
-        try (TurnLoad load = new TurnLoad(false)) {
+        try (TurnLoadGenerator load = new TurnLoadGenerator(false)) {
             ResourceUsage before = ResourceUsage.of(server.processes());
             long start = System.nanoTime();
-            load.open(BATCH_SIZE, ClientLink.Kind.UDP, server.plain(), null, false);
+            load.open(BATCH_SIZE, LoadClientTransport.Kind.UDP, server.plain(), null, false);
             long elapsedNanos = System.nanoTime() - start;
             return new Opened(ResourceUsage.of(server.processes()).cpuMicros() - before.cpuMicros(), elapsedNanos);
         }

@@ -51,8 +51,8 @@ final class GcPauseWorkload implements Workload<TurnBenchmarkServer> {
 
     @Override
     public Sample run(TurnBenchmarkServer server) throws IOException {
-        try (TurnLoad load = new TurnLoad(false)) {
-            load.open(ALLOCATIONS, ClientLink.Kind.UDP, server.plain(), null, true);
+        try (TurnLoadGenerator load = new TurnLoadGenerator(false)) {
+            load.open(ALLOCATIONS, LoadClientTransport.Kind.UDP, server.plain(), null, true);
             load.pace(RATE, SIZE, true);
             RelayWorkload.sleep(seconds.warm());
             int before = pauses(server).size();
@@ -60,8 +60,8 @@ final class GcPauseWorkload implements Workload<TurnBenchmarkServer> {
             long clients = 0;
             long until = System.nanoTime() + (long) (seconds.measured() * 1e9);
             while (System.nanoTime() < until) {
-                try (TurnLoad passing = new TurnLoad(load)) {
-                    passing.open(CHURN_CLIENTS, ClientLink.Kind.UDP, server.plain(), null, true);
+                try (TurnLoadGenerator passing = new TurnLoadGenerator(load)) {
+                    passing.open(CHURN_CLIENTS, LoadClientTransport.Kind.UDP, server.plain(), null, true);
                 }
                 clients += CHURN_CLIENTS;
                 server.collect();

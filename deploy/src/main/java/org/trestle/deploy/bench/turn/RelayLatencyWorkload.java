@@ -42,9 +42,9 @@ final class RelayLatencyWorkload implements Workload<TurnBenchmarkServer> {
 
     @Override
     public Sample run(TurnBenchmarkServer server) throws IOException {
-        try (TurnLoad load = new TurnLoad(false)) {
-            load.open(ALLOCATIONS, ClientLink.Kind.UDP, server.plain(), null, true);
-            load.start(new TurnLoad.Shape(256, 1, SIZE, true, false));
+        try (TurnLoadGenerator load = new TurnLoadGenerator(false)) {
+            load.open(ALLOCATIONS, LoadClientTransport.Kind.UDP, server.plain(), null, true);
+            load.start(new TurnLoadGenerator.Shape(256, 1, SIZE, true, false));
             load.awaitDelivered(RelayWorkload.WARM_PACKETS, seconds.warm());
             load.pace(RATE, SIZE, false);
             RelayWorkload.sleep(WARM_SECONDS);

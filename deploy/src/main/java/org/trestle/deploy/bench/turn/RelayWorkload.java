@@ -20,9 +20,9 @@ final class RelayWorkload implements Workload<TurnBenchmarkServer> {
     static final long WARM_PACKETS = 500_000;
 
     private final String title;
-    private final ClientLink.Kind kind;
+    private final LoadClientTransport.Kind kind;
     private final boolean runs;
-    private final TurnLoad.Shape shape;
+    private final TurnLoadGenerator.Shape shape;
     private final Seconds seconds;
     private final double targetMicros;
 
@@ -32,9 +32,9 @@ final class RelayWorkload implements Workload<TurnBenchmarkServer> {
     /** @param targetMicros Trestle's target, in CPU microseconds per packet */
     RelayWorkload(
             String title,
-            ClientLink.Kind kind,
+            LoadClientTransport.Kind kind,
             boolean runs,
-            TurnLoad.Shape shape,
+            TurnLoadGenerator.Shape shape,
             Seconds seconds,
             double targetMicros) {
         this.title = title;
@@ -67,12 +67,12 @@ final class RelayWorkload implements Workload<TurnBenchmarkServer> {
 
     @Override
     public Sample run(TurnBenchmarkServer server) throws IOException {
-        try (TurnLoad load = new TurnLoad(runs)) {
+        try (TurnLoadGenerator load = new TurnLoadGenerator(runs)) {
             load.open(
                     ALLOCATIONS,
                     kind,
-                    kind == ClientLink.Kind.TLS ? server.secured() : server.plain(),
-                    kind == ClientLink.Kind.TLS ? tls() : null,
+                    kind == LoadClientTransport.Kind.TLS ? server.secured() : server.plain(),
+                    kind == LoadClientTransport.Kind.TLS ? tls() : null,
                     true);
             load.start(shape);
             load.awaitDelivered(WARM_PACKETS, seconds.warm());

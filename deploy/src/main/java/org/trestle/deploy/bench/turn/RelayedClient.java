@@ -30,9 +30,9 @@ final class RelayedClient {
     private static final int MISMATCH = 437;
     private static final int UDP_PEERS = 17 << 24;
 
-    private final TurnLoad load;
+    private final TurnLoadGenerator load;
     private final Links links;
-    private ClientLink link;
+    private LoadClientTransport link;
     private final UdpSocket peer;
     private final TransportAddress self;
     private final StunWriter writer = new StunWriter();
@@ -49,9 +49,9 @@ final class RelayedClient {
     private long atClient;
 
     RelayedClient(
-            TurnLoad load,
+            TurnLoadGenerator load,
             DatagramBatcher loop,
-            ClientLink.Kind kind,
+            LoadClientTransport.Kind kind,
             InetSocketAddress server,
             @Nullable SslContext tls)
             throws IOException {
@@ -60,21 +60,21 @@ final class RelayedClient {
         UdpSocket.Options options = new UdpSocket.Options(false, false, load.runs(), false, 4 << 20);
         this.peer = UdpSocket.open(loop, any, options, (view, high, low, port) -> receivedByPeer(view));
         this.self = TransportAddress.of(peer.localAddress());
-        this.links = receiver -> kind == ClientLink.Kind.UDP
+        this.links = receiver -> kind == LoadClientTransport.Kind.UDP
                 ? udp(loop, any, options, TransportAddress.of(server), receiver)
-                : new StreamLink(load.executor(), server, tls, receiver);
+                : new TcpLoadClientTransport(load.executor(), server, tls, receiver);
         this.link = links.open(this::receivedByClient);
     }
 
-    private static ClientLink udp(
+    private static LoadClientTransport udp(
             DatagramBatcher loop,
             InetSocketAddress any,
             UdpSocket.Options options,
             TransportAddress to,
-            ClientLink.Receiver receiver)
+            LoadClientTransport.Receiver receiver)
             throws IOException {
         UdpSocket socket = UdpSocket.open(loop, any, options, (view, high, low, port) -> receiver.received(view));
-        return new ClientLink() {
+        return new LoadClientTransport() {
             @Override
             public void send(ByteBuf message) {
                 socket.send(message, to.high(), to.low(), to.port());
@@ -121,7 +121,7 @@ final class RelayedClient {
 
     /** Opens transports to the server. */
     private interface Links {
-        ClientLink open(ClientLink.Receiver receiver) throws IOException;
+        LoadClientTransport open(LoadClientTransport.Receiver receiver) throws IOException;
     }
 
     private void request(StunMethod method) {

@@ -146,11 +146,11 @@ public final class TurnBench {
         all.add(udp("bursts of 16, 160 bytes, to clients", 1024, 16, 160, false, later, BURSTS));
         all.add(udp("bursts of 16, 1200 bytes, to peers", 1024, 16, 1200, true, later, BURSTS));
         all.add(udp("bursts of 16, 1200 bytes, to clients", 1024, 16, 1200, false, later, BURSTS));
-        TurnLoad.Shape both = new TurnLoad.Shape(128, 4, 1200, true, true);
+        TurnLoadGenerator.Shape both = new TurnLoadGenerator.Shape(128, 4, 1200, true, true);
         all.add(new RelayWorkload(
-                "clients over TCP, 1200 bytes, both ways", ClientLink.Kind.TCP, false, both, first, TCP));
+                "clients over TCP, 1200 bytes, both ways", LoadClientTransport.Kind.TCP, false, both, first, TCP));
         all.add(new RelayWorkload(
-                "clients over TLS, 1200 bytes, both ways", ClientLink.Kind.TLS, false, both, first, TLS));
+                "clients over TLS, 1200 bytes, both ways", LoadClientTransport.Kind.TLS, false, both, first, TLS));
         all.add(new RelayLatencyWorkload(later));
         all.add(new GcPauseWorkload(new RelayWorkload.Seconds(2, 3 * measured)));
         all.add(new AllocationWorkload());
@@ -166,7 +166,7 @@ public final class TurnBench {
             boolean toPeer,
             RelayWorkload.Seconds seconds,
             double targetMicros) {
-        TurnLoad.Shape shape = new TurnLoad.Shape(window, burst, size, toPeer, !toPeer);
-        return new RelayWorkload(title, ClientLink.Kind.UDP, burst == 16, shape, seconds, targetMicros);
+        TurnLoadGenerator.Shape shape = new TurnLoadGenerator.Shape(window, burst, size, toPeer, !toPeer);
+        return new RelayWorkload(title, LoadClientTransport.Kind.UDP, burst == 16, shape, seconds, targetMicros);
     }
 }

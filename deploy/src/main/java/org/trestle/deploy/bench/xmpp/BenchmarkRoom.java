@@ -14,7 +14,7 @@ final class BenchmarkRoom {
     private final String jid;
     private final List<LoadGeneratorConnection> occupants = new ArrayList<>();
 
-    BenchmarkRoom(XmppLoad load, XmppBenchmarkServer server, String name, int occupants) throws IOException {
+    BenchmarkRoom(XmppLoadGenerator load, XmppBenchmarkServer server, String name, int occupants) throws IOException {
         this.jid = name + "@" + XmppBenchmarkServer.ROOMS;
         List<java.net.InetSocketAddress> nodes = server.clientsOfAll();
         for (int i = 0; i < occupants; i++) {

@@ -152,7 +152,7 @@ public final class EdgeBench {
     }
 
     private static Memory idleMemory(ForwardingProxy edge, int connections) throws IOException {
-        try (XmppLoad load = new XmppLoad()) {
+        try (XmppLoadGenerator load = new XmppLoadGenerator()) {
             long before = ResourceUsage.of(edge.processes()).memoryBytes();
             List<LoadGeneratorConnection> streams =
                     LoginWorkload.logins(load, edge.clients(), ClientTransport.TLS, connections, "idle");
@@ -172,10 +172,10 @@ public final class EdgeBench {
     private static Comparison compare(
             TrestleXmppServer node, ForwardingProxy haproxy, ForwardingProxy edge, int window, Options options)
             throws IOException {
-        try (XmppLoad load = new XmppLoad()) {
-            List<WindowedFlow> direct = pairs(load, node.clients(), "direct", window);
-            List<WindowedFlow> proxied = pairs(load, haproxy.clients(), "haproxy", window);
-            List<WindowedFlow> tunnelled = pairs(load, edge.clients(), "edge", window);
+        try (XmppLoadGenerator load = new XmppLoadGenerator()) {
+            List<WindowedMessageSender> direct = pairs(load, node.clients(), "direct", window);
+            List<WindowedMessageSender> proxied = pairs(load, haproxy.clients(), "haproxy", window);
+            List<WindowedMessageSender> tunnelled = pairs(load, edge.clients(), "edge", window);
             int warmUp = Math.max(1, options.warmUpSeconds / WINDOWS.size());
             round(load, tunnelled, warmUp, edge.processes(), node);
             Comparison result = new Comparison(window, new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
@@ -184,22 +184,22 @@ public final class EdgeBench {
                 result.haproxy.add(round(load, proxied, ROUND_SECONDS, haproxy.processes(), node));
                 result.edge.add(round(load, tunnelled, ROUND_SECONDS, edge.processes(), node));
             }
-            for (List<WindowedFlow> flows : List.of(direct, proxied, tunnelled)) {
+            for (List<WindowedMessageSender> flows : List.of(direct, proxied, tunnelled)) {
                 ThroughputWorkload.awaitDelivery(load, flows);
-                ThroughputWorkload.on(load, () -> flows.forEach(WindowedFlow::release));
+                ThroughputWorkload.on(load, () -> flows.forEach(WindowedMessageSender::release));
             }
             return result;
         }
     }
 
-    private static List<WindowedFlow> pairs(XmppLoad load, InetSocketAddress address, String resource, int window)
-            throws IOException {
-        List<WindowedFlow> flows = new ArrayList<>();
+    private static List<WindowedMessageSender> pairs(
+            XmppLoadGenerator load, InetSocketAddress address, String resource, int window) throws IOException {
+        List<WindowedMessageSender> flows = new ArrayList<>();
         for (int i = 0; i < ThroughputWorkload.PAIRS; i++) {
             int recipient = ThroughputWorkload.PAIRS + i;
             LoadGeneratorConnection sender = load.login(address, ClientTransport.TLS, "u" + i, resource);
             LoadGeneratorConnection receiver = load.login(address, ClientTransport.TLS, "u" + recipient, resource);
-            WindowedFlow flow = new WindowedFlow(
+            WindowedMessageSender flow = new WindowedMessageSender(
                     sender, ThroughputWorkload.message("", ThroughputWorkload.user(recipient, resource)), window, null);
             receiver.count(flow::arrived);
             flows.add(flow);
@@ -208,14 +208,18 @@ public final class EdgeBench {
     }
 
     private static Round round(
-            XmppLoad load, List<WindowedFlow> flows, int seconds, List<Long> proxy, TrestleXmppServer node)
+            XmppLoadGenerator load,
+            List<WindowedMessageSender> flows,
+            int seconds,
+            List<Long> proxy,
+            TrestleXmppServer node)
             throws IOException {
         long receivedBefore = ThroughputWorkload.on(load, flows);
         long proxyBefore = ResourceUsage.of(proxy).cpuMicros();
         long nodeBefore = ResourceUsage.of(node.processes()).cpuMicros();
-        ThroughputWorkload.on(load, () -> flows.forEach(WindowedFlow::open));
+        ThroughputWorkload.on(load, () -> flows.forEach(WindowedMessageSender::open));
         ThroughputWorkload.after(load, seconds);
-        ThroughputWorkload.on(load, () -> flows.forEach(WindowedFlow::stop));
+        ThroughputWorkload.on(load, () -> flows.forEach(WindowedMessageSender::stop));
         double messages = ThroughputWorkload.on(load, flows) - receivedBefore;
         if (messages == 0) {
             throw new IOException("no message arrived within " + seconds + " s");

@@ -51,9 +51,10 @@ final class FixedRateWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public Sample run(XmppBenchmarkServer server) throws IOException {
-        try (XmppLoad load = new XmppLoad()) {
+        try (XmppLoadGenerator load = new XmppLoadGenerator()) {
             DelayHistogram latencies = new DelayHistogram();
-            List<WindowedFlow> lanes = ThroughputWorkload.pairs(load, server, ClientTransport.PLAIN, latencies);
+            List<WindowedMessageSender> lanes =
+                    ThroughputWorkload.pairs(load, server, ClientTransport.PLAIN, latencies);
             long period = TimeUnit.SECONDS.toNanos(1) / RATE;
             long[] due = {System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(100)};
             int[] next = {0};
@@ -79,7 +80,7 @@ final class FixedRateWorkload implements Workload<XmppBenchmarkServer> {
             long micros = ResourceUsage.of(server.processes()).cpuMicros() - start.cpuMicros();
             clock.cancel(false);
             ThroughputWorkload.awaitDelivery(load, lanes);
-            ThroughputWorkload.on(load, () -> lanes.forEach(WindowedFlow::release));
+            ThroughputWorkload.on(load, () -> lanes.forEach(WindowedMessageSender::release));
             return new Sample(
                     micros / sent,
                     String.format(

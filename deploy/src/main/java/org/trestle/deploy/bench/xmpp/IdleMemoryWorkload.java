@@ -58,7 +58,7 @@ final class IdleMemoryWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public Sample run(XmppBenchmarkServer server) throws IOException {
-        try (XmppLoad load = new XmppLoad()) {
+        try (XmppLoadGenerator load = new XmppLoadGenerator()) {
             long before = ResourceUsage.of(server.processes()).memoryBytes();
             List<LoadGeneratorConnection> streams = LoginWorkload.logins(load, server, transport, count, "idle");
             ThroughputWorkload.after(load, SETTLE_SECONDS);

@@ -22,7 +22,7 @@ final class JitWarmUp {
     /**
      * Continues the load until the compilers are almost idle. Returns immediately for a server without a JIT compiler.
      */
-    static void await(XmppLoad load, List<Long> processes) throws IOException {
+    static void await(XmppLoadGenerator load, List<Long> processes) throws IOException {
         for (int seconds = 0; seconds < MAX_SECONDS; seconds += POLL_SECONDS) {
             long compiling = micros(processes);
             if (compiling == 0) {

@@ -82,7 +82,7 @@ final class LoginAttempt extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        send(ctx, XmppLoad.STREAM);
+        send(ctx, XmppLoadGenerator.STREAM);
     }
 
     @Override
@@ -109,11 +109,11 @@ final class LoginAttempt extends ChannelInboundHandlerAdapter {
             case PLAIN_FEATURES -> send(ctx, "<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>");
             case PROCEED -> {
                 ctx.pipeline().addFirst(tls.newHandler(ctx.alloc()));
-                send(ctx, XmppLoad.STREAM);
+                send(ctx, XmppLoadGenerator.STREAM);
             }
             case SECURE_FEATURES -> send(ctx, scram().auth());
             case CHALLENGE -> send(ctx, scram().response(received));
-            case SUCCESS -> send(ctx, XmppLoad.STREAM);
+            case SUCCESS -> send(ctx, XmppLoadGenerator.STREAM);
             case BIND_FEATURES ->
                 send(ctx, "<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>");
             case BOUND -> {

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload;
-import org.trestle.deploy.bench.server.RosterAccounts;
+import org.trestle.deploy.bench.server.RosterBenchmarkAccounts;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
@@ -30,7 +30,10 @@ final class LoginStormWorkload implements Workload<XmppBenchmarkServer> {
     @Override
     public String title() {
         return String.format(
-                Locale.ROOT, "%,d logins in 10 s, %d contacts each", RosterAccounts.COUNT, RosterAccounts.CONTACTS);
+                Locale.ROOT,
+                "%,d logins in 10 s, %d contacts each",
+                RosterBenchmarkAccounts.COUNT,
+                RosterBenchmarkAccounts.CONTACTS);
     }
 
     @Override
@@ -55,7 +58,7 @@ final class LoginStormWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public Sample run(XmppBenchmarkServer server) throws IOException {
-        try (XmppLoad load = new XmppLoad()) {
+        try (XmppLoadGenerator load = new XmppLoadGenerator()) {
             server.createRosters();
             int rehearsals = WarmUpRuns.run(() -> {
                 ResourceUsage start = ResourceUsage.of(server.processes());
@@ -70,7 +73,7 @@ final class LoginStormWorkload implements Workload<XmppBenchmarkServer> {
             double seconds = (System.nanoTime() - from) / 1e9;
             double millis = (end.cpuMicros() - start.cpuMicros()) / 1e3;
             return new Sample(
-                    millis / RosterAccounts.COUNT,
+                    millis / RosterBenchmarkAccounts.COUNT,
                     String.format(
                             Locale.ROOT,
                             "%,.0f ms in total, last presence after %.1f s; %d warm-up runs",
@@ -81,13 +84,13 @@ final class LoginStormWorkload implements Workload<XmppBenchmarkServer> {
     }
 
     /** Logs in all users and returns the server's resource usage when the last presence has arrived. */
-    private static ResourceUsage storm(XmppLoad load, XmppBenchmarkServer server, long periodMicros)
+    private static ResourceUsage storm(XmppLoadGenerator load, XmppBenchmarkServer server, long periodMicros)
             throws IOException {
         PresenceCounter arrivals = new PresenceCounter();
         ScheduledExecutorService threads = Executors.newScheduledThreadPool(CONCURRENCY);
         try {
             List<CompletableFuture<Void>> logins = new ArrayList<>();
-            for (int i = 0; i < RosterAccounts.COUNT; i++) {
+            for (int i = 0; i < RosterBenchmarkAccounts.COUNT; i++) {
                 int number = i;
                 Executor due = task -> threads.schedule(task, number * periodMicros, TimeUnit.MICROSECONDS);
                 logins.add(CompletableFuture.runAsync(() -> login(load, server, number, arrivals), due));
@@ -103,14 +106,16 @@ final class LoginStormWorkload implements Workload<XmppBenchmarkServer> {
         }
     }
 
-    private static void login(XmppLoad load, XmppBenchmarkServer server, int number, PresenceCounter arrivals) {
+    private static void login(
+            XmppLoadGenerator load, XmppBenchmarkServer server, int number, PresenceCounter arrivals) {
         try {
             LoadGeneratorConnection stream =
-                    load.login(server.clients(), ClientTransport.PLAIN, RosterAccounts.name(number), "s");
-            String roster = stream.request(RosterAccounts.ROSTER, "</iq>");
+                    load.login(server.clients(), ClientTransport.PLAIN, RosterBenchmarkAccounts.name(number), "s");
+            String roster = stream.request(RosterBenchmarkAccounts.ROSTER, "</iq>");
             int both = roster.split("subscription=.both", -1).length - 1;
-            if (both != RosterAccounts.CONTACTS) {
-                throw new IOException("the roster of " + RosterAccounts.name(number) + " has " + both + " contacts");
+            if (both != RosterBenchmarkAccounts.CONTACTS) {
+                throw new IOException(
+                        "the roster of " + RosterBenchmarkAccounts.name(number) + " has " + both + " contacts");
             }
             stream.write("<presence/>", new AvailablePresenceScanner(from -> arrivals.arrived(number, from)));
         } catch (IOException failed) {

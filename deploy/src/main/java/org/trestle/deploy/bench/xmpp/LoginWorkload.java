@@ -57,7 +57,7 @@ final class LoginWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public Sample run(XmppBenchmarkServer server) throws IOException {
-        try (XmppLoad load = new XmppLoad()) {
+        try (XmppLoadGenerator load = new XmppLoadGenerator()) {
             long warm = System.nanoTime() + WARM_UP.toNanos();
             while (System.nanoTime() < warm) {
                 logins(load, server, transport, 2 * CONCURRENCY, "warm").forEach(LoadGeneratorConnection::close);
@@ -74,13 +74,13 @@ final class LoginWorkload implements Workload<XmppBenchmarkServer> {
 
     /** Logs in {@code count} clients, each with a different resource. */
     static List<LoadGeneratorConnection> logins(
-            XmppLoad load, XmppBenchmarkServer server, ClientTransport transport, int count, String resource)
+            XmppLoadGenerator load, XmppBenchmarkServer server, ClientTransport transport, int count, String resource)
             throws IOException {
         return logins(load, transport.to(server), transport, count, resource);
     }
 
     static List<LoadGeneratorConnection> logins(
-            XmppLoad load, InetSocketAddress address, ClientTransport transport, int count, String resource)
+            XmppLoadGenerator load, InetSocketAddress address, ClientTransport transport, int count, String resource)
             throws IOException {
         ExecutorService threads = Executors.newFixedThreadPool(CONCURRENCY);
         try {

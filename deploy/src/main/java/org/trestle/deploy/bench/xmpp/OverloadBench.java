@@ -61,7 +61,12 @@ public final class OverloadBench {
      *
      * @param cores processors used by the loaded node, by the other two nodes, and by the generator
      */
-    record Phase(String name, double seconds, LoginLoad.Tally logins, List<Long> roundTripNanos, List<Double> cores) {
+    record Phase(
+            String name,
+            double seconds,
+            LoginLoadGenerator.Tally logins,
+            List<Long> roundTripNanos,
+            List<Double> cores) {
         double completedPerSecond() {
             return logins.completedInTime / seconds;
         }
@@ -126,8 +131,8 @@ public final class OverloadBench {
     }
 
     private static Result measure(TrestleXmppServer cluster, Options options) throws IOException {
-        try (EstablishedClients established = new EstablishedClients(cluster.clients(), ESTABLISHED);
-                LoginLoad load = new LoginLoad(cluster.clients())) {
+        try (OverloadLatencyProbeClients established = new OverloadLatencyProbeClients(cluster.clients(), ESTABLISHED);
+                LoginLoadGenerator load = new LoginLoadGenerator(cluster.clients())) {
             List<String> earlier = cluster.logLines();
             Duration third = options.warmUp.dividedBy(3);
             double cold = load.closedLoop(CONCURRENCY, third).completedInTime / (third.toMillis() / 1e3);
@@ -150,11 +155,15 @@ public final class OverloadBench {
     }
 
     private interface Load {
-        LoginLoad.Tally run() throws IOException;
+        LoginLoadGenerator.Tally run() throws IOException;
     }
 
     private static Phase phase(
-            String name, Duration duration, TrestleXmppServer cluster, EstablishedClients established, Load load)
+            String name,
+            Duration duration,
+            TrestleXmppServer cluster,
+            OverloadLatencyProbeClients established,
+            Load load)
             throws IOException {
         List<Long> nodes = cluster.processes();
         List<List<Long>> groups = List.of(
@@ -167,7 +176,7 @@ public final class OverloadBench {
             micros[i] = ResourceUsage.of(groups.get(i)).cpuMicros();
         }
         long start = System.nanoTime();
-        LoginLoad.Tally logins = load.run();
+        LoginLoadGenerator.Tally logins = load.run();
         double elapsedMicros = (System.nanoTime() - start) / 1e3;
         Double[] cores = new Double[micros.length];
         for (int i = 0; i < micros.length; i++) {

@@ -48,7 +48,7 @@ final class ResumableMemoryWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public Sample run(XmppBenchmarkServer server) throws IOException {
-        try (XmppLoad load = new XmppLoad()) {
+        try (XmppLoadGenerator load = new XmppLoadGenerator()) {
             long before = ResourceUsage.of(server.processes()).memoryBytes();
             List<LoadGeneratorConnection> streams =
                     LoginWorkload.logins(load, server, ClientTransport.PLAIN, count, "idle");

@@ -54,7 +54,7 @@ final class RoomJoinWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public Sample run(XmppBenchmarkServer server) throws IOException {
-        try (XmppLoad load = new XmppLoad()) {
+        try (XmppLoadGenerator load = new XmppLoadGenerator()) {
             BenchmarkRoom room = new BenchmarkRoom(load, server, "storm", OCCUPANTS);
             room.open();
             PresenceCounter counter = new PresenceCounter(load);
@@ -78,7 +78,11 @@ final class RoomJoinWorkload implements Workload<XmppBenchmarkServer> {
     }
 
     private static double rehearse(
-            XmppLoad load, XmppBenchmarkServer server, BenchmarkRoom room, PresenceCounter counter, long periodMicros)
+            XmppLoadGenerator load,
+            XmppBenchmarkServer server,
+            BenchmarkRoom room,
+            PresenceCounter counter,
+            long periodMicros)
             throws IOException {
         double micros = enter(load, server, room, counter, periodMicros);
         for (int i = 1; i < OCCUPANTS; i++) {
@@ -93,7 +97,11 @@ final class RoomJoinWorkload implements Workload<XmppBenchmarkServer> {
      * Makes all users join the room, and returns the CPU time that the server used until every presence was delivered.
      */
     private static double enter(
-            XmppLoad load, XmppBenchmarkServer server, BenchmarkRoom room, PresenceCounter counter, long periodMicros)
+            XmppLoadGenerator load,
+            XmppBenchmarkServer server,
+            BenchmarkRoom room,
+            PresenceCounter counter,
+            long periodMicros)
             throws IOException {
         CompletableFuture<Void> all = counter.await(PRESENCES);
         ResourceUsage start = ResourceUsage.of(server.processes());
@@ -112,12 +120,12 @@ final class RoomJoinWorkload implements Workload<XmppBenchmarkServer> {
 
     /** Counts the presences that all users receive. Used only on the load generator's thread. */
     private static final class PresenceCounter {
-        private final XmppLoad load;
+        private final XmppLoadGenerator load;
         private long count;
         private long awaited = Long.MAX_VALUE;
         private CompletableFuture<Void> all = new CompletableFuture<>();
 
-        private PresenceCounter(XmppLoad load) {
+        private PresenceCounter(XmppLoadGenerator load) {
             this.load = load;
         }
 

@@ -55,14 +55,15 @@ final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public Sample run(XmppBenchmarkServer server) throws IOException {
-        try (XmppLoad load = new XmppLoad()) {
+        try (XmppLoadGenerator load = new XmppLoadGenerator()) {
             BenchmarkRoom room = new BenchmarkRoom(load, server, "talk", OCCUPANTS);
             room.open();
             for (int i = 1; i < OCCUPANTS; i++) {
                 room.join(i);
             }
             ThroughputWorkload.after(load, 1);
-            WindowedFlow flow = new WindowedFlow(room.occupants().get(0), message(room.jid()), WINDOW, null);
+            WindowedMessageSender flow =
+                    new WindowedMessageSender(room.occupants().get(0), message(room.jid()), WINDOW, null);
             int[] readers = new int[WINDOW + 1]; // The number of recipients so far, for each message in flight.
             for (LoadGeneratorConnection reader : room.occupants()) {
                 long[] read = {0};

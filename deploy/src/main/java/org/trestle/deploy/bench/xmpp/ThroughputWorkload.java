@@ -94,9 +94,9 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public Sample run(XmppBenchmarkServer server) throws IOException {
-        try (XmppLoad load = new XmppLoad()) {
-            List<WindowedFlow> flows = flows(load, server);
-            on(load, () -> flows.forEach(WindowedFlow::open));
+        try (XmppLoadGenerator load = new XmppLoadGenerator()) {
+            List<WindowedMessageSender> flows = flows(load, server);
+            on(load, () -> flows.forEach(WindowedMessageSender::open));
             after(load, seconds.warm());
             JitWarmUp.await(load, server.processes());
             long before = on(load, flows);
@@ -106,9 +106,9 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
             long messages = on(load, flows) - before;
             long micros = ResourceUsage.of(server.processes()).cpuMicros() - start.cpuMicros();
             double rate = messages / ((System.nanoTime() - from) / 1e9);
-            on(load, () -> flows.forEach(WindowedFlow::stop));
+            on(load, () -> flows.forEach(WindowedMessageSender::stop));
             awaitDelivery(load, flows);
-            on(load, () -> flows.forEach(WindowedFlow::release));
+            on(load, () -> flows.forEach(WindowedMessageSender::release));
             if (messages == 0) {
                 throw new IOException("no message arrived");
             }
@@ -116,7 +116,7 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
         }
     }
 
-    private List<WindowedFlow> flows(XmppLoad load, XmppBenchmarkServer server) throws IOException {
+    private List<WindowedMessageSender> flows(XmppLoadGenerator load, XmppBenchmarkServer server) throws IOException {
         return switch (kind) {
             case CLIENTS -> pairs(load, server, ClientTransport.PLAIN, null);
             case RESUMABLE -> resumable(load, server);
@@ -129,17 +129,17 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
     }
 
     /** Connects 50 pairs of clients, each with one sender and one receiver. */
-    static List<WindowedFlow> pairs(
-            XmppLoad load,
+    static List<WindowedMessageSender> pairs(
+            XmppLoadGenerator load,
             XmppBenchmarkServer server,
             ClientTransport transport,
             @org.jspecify.annotations.Nullable DelayHistogram latencies)
             throws IOException {
-        List<WindowedFlow> flows = new ArrayList<>();
+        List<WindowedMessageSender> flows = new ArrayList<>();
         for (int i = 0; i < PAIRS; i++) {
             LoadGeneratorConnection sender = load.client(transport.to(server), transport, i, "s");
             LoadGeneratorConnection receiver = load.client(transport.toOther(server), transport, PAIRS + i, "r");
-            WindowedFlow flow = new WindowedFlow(
+            WindowedMessageSender flow = new WindowedMessageSender(
                     sender, message("", user(PAIRS + i, "r")), latencies == null ? WINDOW : 4096, latencies);
             receiver.count(flow::arrived);
             flows.add(flow);
@@ -148,8 +148,9 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
     }
 
     /** Like {@link #pairs}, with stream management: receivers send acknowledgements, and senders request them. */
-    private static List<WindowedFlow> resumable(XmppLoad load, XmppBenchmarkServer server) throws IOException {
-        List<WindowedFlow> flows = new ArrayList<>();
+    private static List<WindowedMessageSender> resumable(XmppLoadGenerator load, XmppBenchmarkServer server)
+            throws IOException {
+        List<WindowedMessageSender> flows = new ArrayList<>();
         for (int i = 0; i < PAIRS; i++) {
             LoadGeneratorConnection sender = load.client(server.clients(), ClientTransport.PLAIN, i, "s");
             LoadGeneratorConnection receiver =
@@ -158,7 +159,8 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
                 stream.request(ENABLE, "<enabled");
                 stream.request("", ">");
             }
-            WindowedFlow flow = new WindowedFlow(sender, message("", user(PAIRS + i, "r")), WINDOW, null);
+            WindowedMessageSender flow =
+                    new WindowedMessageSender(sender, message("", user(PAIRS + i, "r")), WINDOW, null);
             receiver.count(messages -> {
                 long before = flow.received();
                 flow.arrived(messages);
@@ -172,25 +174,27 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
         return flows;
     }
 
-    private static List<WindowedFlow> fromComponent(XmppLoad load, XmppBenchmarkServer server) throws IOException {
+    private static List<WindowedMessageSender> fromComponent(XmppLoadGenerator load, XmppBenchmarkServer server)
+            throws IOException {
         LoadGeneratorConnection component = load.component(server, server.components(), 1);
-        List<WindowedFlow> flows = new ArrayList<>();
+        List<WindowedMessageSender> flows = new ArrayList<>();
         for (int i = 0; i < PAIRS; i++) {
             LoadGeneratorConnection receiver = load.client(server.otherClients(), ClientTransport.PLAIN, i, "r");
-            WindowedFlow flow =
-                    new WindowedFlow(component, message("a@" + server.component(1), user(i, "r")), WINDOW, null);
+            WindowedMessageSender flow = new WindowedMessageSender(
+                    component, message("a@" + server.component(1), user(i, "r")), WINDOW, null);
             receiver.count(flow::arrived);
             flows.add(flow);
         }
         return flows;
     }
 
-    private static List<WindowedFlow> toComponent(XmppLoad load, XmppBenchmarkServer server) throws IOException {
+    private static List<WindowedMessageSender> toComponent(XmppLoadGenerator load, XmppBenchmarkServer server)
+            throws IOException {
         LoadGeneratorConnection component = load.component(server, server.otherComponents(), 1);
-        List<WindowedFlow> flows = new ArrayList<>();
+        List<WindowedMessageSender> flows = new ArrayList<>();
         for (int i = 0; i < PAIRS; i++) {
             LoadGeneratorConnection sender = load.client(server.clients(), ClientTransport.PLAIN, i, "s");
-            flows.add(new WindowedFlow(sender, message("", "a@" + server.component(1)), WINDOW, null));
+            flows.add(new WindowedMessageSender(sender, message("", "a@" + server.component(1)), WINDOW, null));
         }
         int[] next = {0};
         component.count(messages -> {
@@ -203,10 +207,11 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
         return flows;
     }
 
-    private static List<WindowedFlow> betweenComponents(XmppLoad load, XmppBenchmarkServer server) throws IOException {
+    private static List<WindowedMessageSender> betweenComponents(XmppLoadGenerator load, XmppBenchmarkServer server)
+            throws IOException {
         LoadGeneratorConnection from = load.component(server, server.components(), 1);
         LoadGeneratorConnection to = load.component(server, server.otherComponents(), 2);
-        WindowedFlow flow = new WindowedFlow(
+        WindowedMessageSender flow = new WindowedMessageSender(
                 from, message("a@" + server.component(1), "b@" + server.component(2)), PAIRS * WINDOW, null);
         to.count(flow::arrived);
         return List.of(flow);
@@ -221,34 +226,38 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
                 + "' type='chat' id='m1'><body>" + BODY + "</body></message>";
     }
 
-    static void on(XmppLoad load, Runnable task) throws IOException {
+    static void on(XmppLoadGenerator load, Runnable task) throws IOException {
         LoadGeneratorConnection.await(
                 CompletableFuture.runAsync(task, load.group().next()), "the load");
     }
 
-    static long on(XmppLoad load, List<WindowedFlow> flows) throws IOException {
+    static long on(XmppLoadGenerator load, List<WindowedMessageSender> flows) throws IOException {
         return LoadGeneratorConnection.await(
                 CompletableFuture.supplyAsync(
-                        () -> flows.stream().mapToLong(WindowedFlow::received).sum(),
+                        () -> flows.stream()
+                                .mapToLong(WindowedMessageSender::received)
+                                .sum(),
                         load.group().next()),
                 "the load");
     }
 
     /** Waits for the given time while the load continues. */
-    static void after(XmppLoad load, int seconds) throws IOException {
+    static void after(XmppLoadGenerator load, int seconds) throws IOException {
         CompletableFuture<Void> over = new CompletableFuture<>();
         load.group().next().schedule(() -> over.complete(null), seconds, TimeUnit.SECONDS);
         LoadGeneratorConnection.await(over, "the load", seconds + LoadGeneratorConnection.TIMEOUT_SECONDS);
     }
 
     /** Waits until all sent messages have arrived. Throws if any were lost or duplicated. */
-    static void awaitDelivery(XmppLoad load, List<WindowedFlow> flows) throws IOException {
+    static void awaitDelivery(XmppLoadGenerator load, List<WindowedMessageSender> flows) throws IOException {
         long sent = 0;
         long received = 0;
         for (int seconds = 0; seconds < 10; seconds++) {
             sent = LoadGeneratorConnection.await(
                     CompletableFuture.supplyAsync(
-                            () -> flows.stream().mapToLong(WindowedFlow::sent).sum(),
+                            () -> flows.stream()
+                                    .mapToLong(WindowedMessageSender::sent)
+                                    .sum(),
                             load.group().next()),
                     "the load");
             received = on(load, flows);

@@ -130,8 +130,8 @@ public final class XmppBench {
         List<Workload<XmppBenchmarkServer>> workloads = new ArrayList<>(List.of(
                 new ThroughputWorkload(ThroughputWorkload.Kind.CLIENTS, first),
                 new ThroughputWorkload(ThroughputWorkload.Kind.SECURED_CLIENTS, later),
-                RelativeCostWorkload.webSockets(later),
-                RelativeCostWorkload.resumable(first),
+                TrafficCostComparisonWorkload.webSockets(later),
+                TrafficCostComparisonWorkload.resumable(first),
                 new ThroughputWorkload(ThroughputWorkload.Kind.COMPONENT_TO_CLIENTS, later),
                 new ThroughputWorkload(ThroughputWorkload.Kind.CLIENTS_TO_COMPONENT, later),
                 new ThroughputWorkload(ThroughputWorkload.Kind.COMPONENTS, later),

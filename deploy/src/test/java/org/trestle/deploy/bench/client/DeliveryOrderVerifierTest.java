@@ -12,7 +12,7 @@ final class DeliveryOrderVerifierTest {
         DeliveryOrderVerifier sequence = new DeliveryOrderVerifier("bob", failures::add);
         sequence.accept("<presence/>");
         for (int number : numbers) {
-            sequence.accept(DirectChat.message("bob", "chat", number));
+            sequence.accept(OneToOneChatTraffic.message("bob", "chat", number));
         }
         return failures;
     }

@@ -27,7 +27,7 @@ final class OverloadIT {
                 new OverloadBench.Options(Duration.ofSeconds(6), Duration.ofSeconds(5), 10));
 
         String report = OverloadBench.report(result);
-        LoginLoad.Tally overload = result.overload().logins();
+        LoginLoadGenerator.Tally overload = result.overload().logins();
         assertEquals(List.of(), result.fencings(), report);
         assertEquals(0, result.disconnected(), report);
         assertFalse(result.overload().roundTripNanos().isEmpty(), "established clients are served\n" + report);

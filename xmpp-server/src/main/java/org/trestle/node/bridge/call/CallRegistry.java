@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.node.bridge.link.BridgeClusterLink;
 import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
-import org.trestle.xmpp.feature.calls.live.SpaceHostingBridge;
+import org.trestle.xmpp.feature.calls.live.AvailableCallBridge;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
@@ -69,7 +69,7 @@ public final class CallRegistry {
     @Nullable
     HostedCall open(AdmissionTicket ticket) {
         HostedCall call = calls.get(ticket.call());
-        if (call == null && calls.size() < SpaceHostingBridge.MAX_CALLS) {
+        if (call == null && calls.size() < AvailableCallBridge.MAX_CALLS) {
             call = new HostedCall(ticket.call(), ticket.space(), link, limiter, backend);
             Element claim = claims.get(ticket.call());
             call.lock(claim != null && "true".equals(claim.attribute("locked")));

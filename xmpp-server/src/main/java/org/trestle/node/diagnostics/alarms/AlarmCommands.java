@@ -2,21 +2,21 @@ package org.trestle.node.diagnostics.alarms;
 
 import java.util.List;
 import java.util.Set;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.DiagnosedFunction;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.DiagnosticFinding.Layer;
 import org.trestle.node.console.DurationText;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.diagnostics.alarms.AlarmCollector.ReportedAlarm;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** The {@code xmpp alarms} command. */
-public final class AlarmCommands implements Capability {
+public final class AlarmCommands implements Subsystem {
     private static final OutputFields<ReportedAlarm> ALARM = OutputFields.<ReportedAlarm>of()
             .with("id", OutputSchema.TEXT, seen -> seen.active().id())
             .with("type", OutputSchema.TEXT, seen -> seen.active().alarm().type())
@@ -85,7 +85,7 @@ public final class AlarmCommands implements Capability {
     }
 
     @Override
-    public List<Finding> findings() throws ConsoleException {
+    public List<DiagnosticFinding> findings() throws ConsoleException {
         return alarms.now().stream()
                 .filter(seen -> !seen.node().isEmpty()
                         || !COVERED_BY_DOCTOR.contains(seen.active().alarm().type()))
@@ -93,26 +93,30 @@ public final class AlarmCommands implements Capability {
                 .toList();
     }
 
-    private static Finding finding(ReportedAlarm seen) {
+    private static DiagnosticFinding finding(ReportedAlarm seen) {
         Alarm alarm = seen.active().alarm();
         String text = seen.description() + " (for "
                 + DurationText.format(seen.active().age()) + ")";
         return switch (alarm.type()) {
             case Alarm.QUORUM_LOST ->
-                new Finding(
+                new DiagnosticFinding(
                         Layer.CLUSTER,
-                        seen.node().isEmpty() ? Set.of(DiagnosedFunction.LOGINS, DiagnosedFunction.BRIDGES) : Set.of(),
+                        seen.node().isEmpty()
+                                ? Set.of(HealthCheckCategory.LOGINS, HealthCheckCategory.BRIDGES)
+                                : Set.of(),
                         text,
                         alarm.remedy());
             case Alarm.PEER_MISSING, Alarm.PEER_DOUBLE, Alarm.PEER_DRAINING ->
-                new Finding(Layer.CLUSTER, Set.of(), text, alarm.remedy());
+                new DiagnosticFinding(Layer.CLUSTER, Set.of(), text, alarm.remedy());
             case Alarm.BRIDGE_REFUSED ->
-                new Finding(Layer.LOGIN, Set.of(DiagnosedFunction.BRIDGES), text, alarm.remedy());
+                new DiagnosticFinding(Layer.LOGIN, Set.of(HealthCheckCategory.BRIDGES), text, alarm.remedy());
             case Alarm.CERTIFICATE_ENDING,
                     Alarm.CERTIFICATE_NAME_MISSING,
                     Alarm.CERTIFICATE_NOT_RENEWED,
-                    Alarm.CERTIFICATE_REFUSED -> new Finding(Layer.CERTIFICATE, Set.of(), text, alarm.remedy());
-            case Alarm.XMPP_DISABLED, Alarm.RELAY_STOPPED -> new Finding(Layer.SERVICE, Set.of(), text, alarm.remedy());
+                    Alarm.CERTIFICATE_REFUSED ->
+                new DiagnosticFinding(Layer.CERTIFICATE, Set.of(), text, alarm.remedy());
+            case Alarm.XMPP_DISABLED, Alarm.RELAY_STOPPED ->
+                new DiagnosticFinding(Layer.SERVICE, Set.of(), text, alarm.remedy());
             case Alarm.DISK_FULL,
                     Alarm.STORE_FAILED,
                     Alarm.STORE_INCOMPLETE,
@@ -120,8 +124,8 @@ public final class AlarmCommands implements Capability {
                     Alarm.DESCRIPTORS_USED,
                     Alarm.CLOCK_OFF,
                     Alarm.BUDGET_EXHAUSTED,
-                    Alarm.TASK_FAILING -> new Finding(Layer.MACHINE, Set.of(), text, alarm.remedy());
-            default -> new Finding(Layer.LOGIN, Set.of(), text, alarm.remedy());
+                    Alarm.TASK_FAILING -> new DiagnosticFinding(Layer.MACHINE, Set.of(), text, alarm.remedy());
+            default -> new DiagnosticFinding(Layer.LOGIN, Set.of(), text, alarm.remedy());
         };
     }
 

@@ -9,11 +9,11 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.node.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.node.sessions.LoginRefusalCause;
-import org.trestle.node.sessions.ResolvedRefusalTracker;
-import org.trestle.turn.journal.RefusalSummary;
-import org.trestle.turn.journal.RefusalTracker;
+import org.trestle.turn.journal.RejectedRequestSummary;
+import org.trestle.turn.journal.RejectedRequestTracker;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** Raises an alarm for each call bridge that this node has recently refused and that is not connected to any node. */
@@ -22,11 +22,11 @@ public final class BridgeAlarms implements AlarmTracker.Source {
 
     private final CallBridges callBridges;
     private final Supplier<List<String>> domains;
-    private final Directory directory;
-    private final Supplier<List<RefusalSummary<LoginRefusalCause>>> refusals;
+    private final ClusterSessionDirectory directory;
+    private final Supplier<List<RejectedRequestSummary<LoginRefusalCause>>> refusals;
     private final Supplier<Instant> clock;
-    private final ResolvedRefusalTracker resolvedRefusals;
-    private final UnknownBridgeAlarms unknownBridges = new UnknownBridgeAlarms();
+    private final BridgeLoginRecoveryTracker resolvedRefusals;
+    private final UnconfiguredComponentAlarms unknownBridges = new UnconfiguredComponentAlarms();
 
     /**
      * @param domains the domains under which call bridges may connect
@@ -35,9 +35,9 @@ public final class BridgeAlarms implements AlarmTracker.Source {
     public BridgeAlarms(
             CallBridges callBridges,
             Supplier<List<String>> domains,
-            Directory directory,
-            Supplier<List<RefusalSummary<LoginRefusalCause>>> refusals,
-            ResolvedRefusalTracker resolvedRefusals,
+            ClusterSessionDirectory directory,
+            Supplier<List<RejectedRequestSummary<LoginRefusalCause>>> refusals,
+            BridgeLoginRecoveryTracker resolvedRefusals,
             Supplier<Instant> clock) {
         this.callBridges = callBridges;
         this.domains = domains;
@@ -50,7 +50,7 @@ public final class BridgeAlarms implements AlarmTracker.Source {
     @Override
     public List<Alarm> now() {
         Instant since = clock.get().minus(REFUSAL_WINDOW);
-        List<RefusalSummary<LoginRefusalCause>> recent = refusals.get().stream()
+        List<RejectedRequestSummary<LoginRefusalCause>> recent = refusals.get().stream()
                 .filter(line -> line.cause().isOfComponent() && line.last().isAfter(since))
                 .toList();
         if (recent.isEmpty()) {
@@ -61,19 +61,19 @@ public final class BridgeAlarms implements AlarmTracker.Source {
         for (CallBridge bridge : callBridges.list()) {
             for (String domain : domains.get()) {
                 String jid = bridge.name() + "." + domain;
-                String shown = TerminalEscaper.quoted(jid, RefusalTracker.MAX_NAME_LENGTH);
+                String shown = TerminalEscaper.quoted(jid, RejectedRequestTracker.MAX_NAME_LENGTH);
                 known.add(shown);
                 if (directory.attachments(jid).isEmpty()) {
                     recent.stream()
                             .filter(line -> shown.equals(line.username())
-                                    && !UnknownBridgeAlarms.isUnknownBridge(line)
+                                    && !UnconfiguredComponentAlarms.isUnknownBridge(line)
                                     && resolvedRefusals.isUnresolved(line.last(), bridge.name(), jid))
                             .findFirst()
                             .ifPresent(line -> alarms.add(alarm(jid, line)));
                 }
             }
         }
-        List<RefusalSummary<LoginRefusalCause>> unknown = recent.stream()
+        List<RejectedRequestSummary<LoginRefusalCause>> unknown = recent.stream()
                 .filter(line ->
                         !known.contains(String.valueOf(line.username())) && resolvedRefusals.isUnresolved(line.last()))
                 .toList();
@@ -81,7 +81,7 @@ public final class BridgeAlarms implements AlarmTracker.Source {
         return alarms;
     }
 
-    private static Alarm alarm(String jid, RefusalSummary<LoginRefusalCause> line) {
+    private static Alarm alarm(String jid, RejectedRequestSummary<LoginRefusalCause> line) {
         return new Alarm(
                 Alarm.BRIDGE_REFUSED,
                 jid,

@@ -19,9 +19,9 @@ public final class ClusterAlarms implements AlarmTracker.Source {
     private static final Duration SUGGEST_REMOVAL_AFTER = Duration.ofMinutes(15);
 
     private final Cluster cluster;
-    private final MemberStartCommands startCommands;
+    private final MemberStartCommandCache startCommands;
 
-    public ClusterAlarms(Cluster cluster, MemberStartCommands startCommands) {
+    public ClusterAlarms(Cluster cluster, MemberStartCommandCache startCommands) {
         this.startCommands = startCommands;
         this.cluster = cluster;
     }

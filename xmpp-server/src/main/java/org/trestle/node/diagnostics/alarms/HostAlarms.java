@@ -5,7 +5,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.diagnostics.doctor.HostResources;
 
 /** Raises alarms when the host is running out of disk space or file descriptors. */
@@ -27,7 +27,7 @@ public final class HostAlarms implements AlarmTracker.Source {
                 .toList();
     }
 
-    private @Nullable Alarm alarm(String type, @Nullable Finding finding) {
+    private @Nullable Alarm alarm(String type, @Nullable DiagnosticFinding finding) {
         return finding == null
                 ? null
                 : new Alarm(type, node, "error", node + ": " + finding.description(), finding.remedy());

@@ -9,7 +9,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.trestle.turn.journal.RefusalSummary;
+import org.trestle.turn.journal.RejectedRequestSummary;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.relay.RelayRefusal;
 
@@ -55,7 +55,7 @@ public final class RelayAlarms implements AlarmTracker.Source {
                 .toList();
     }
 
-    private static boolean indicatesMisconfiguration(RefusalSummary<RelayRefusal> line) {
+    private static boolean indicatesMisconfiguration(RejectedRequestSummary<RelayRefusal> line) {
         return MISCONFIGURATION_CAUSES.contains(line.cause())
                 || (line.cause() == RelayRefusal.UNKNOWN_USER && isPrivateAddress(line.address()));
     }
@@ -72,7 +72,7 @@ public final class RelayAlarms implements AlarmTracker.Source {
                         || (client instanceof Inet6Address && (client.getAddress()[0] & UNIQUE_LOCAL) == UNIQUE_LOCAL));
     }
 
-    private static Alarm alarm(RefusalSummary<RelayRefusal> line) {
+    private static Alarm alarm(RejectedRequestSummary<RelayRefusal> line) {
         return new Alarm(
                 Alarm.RELAY_CREDENTIALS_REFUSED,
                 "",

@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.trestle.node.console.DiagnosedFunction;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.DiagnosticFinding.Layer;
 import org.trestle.node.console.DurationText;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.sessions.ClusterQuery;
 
 /**
@@ -41,7 +41,7 @@ public final class ClockCheck {
     }
 
     /** Returns a finding for each node whose clock is off. */
-    public CompletionStage<Map<String, Finding>> check() {
+    public CompletionStage<Map<String, DiagnosticFinding>> check() {
         Instant asked = clock.get();
         return query.query(SUBJECT).thenApply(answers -> {
             Instant answered = clock.get();
@@ -60,20 +60,20 @@ public final class ClockCheck {
         });
     }
 
-    private Map<String, Finding> findings(Map<String, Duration> ahead, int others) {
+    private Map<String, DiagnosticFinding> findings(Map<String, Duration> ahead, int others) {
         long behind = ahead.values().stream().filter(Duration::isNegative).count();
         boolean isOwn = others > 1 && ahead.size() == others && (behind == 0 || behind == others);
         if (isOwn) {
             Duration off = ahead.values().iterator().next().negated();
             return Map.of(self, finding("this node", off, "the clocks of all other nodes"));
         }
-        Map<String, Finding> found = new LinkedHashMap<>();
+        Map<String, DiagnosticFinding> found = new LinkedHashMap<>();
         ahead.forEach((node, off) -> found.put(node, finding(node, off, "the clock of this node")));
         return found;
     }
 
-    private static Finding finding(String node, Duration off, String others) {
-        return new Finding(
+    private static DiagnosticFinding finding(String node, Duration off, String others) {
+        return new DiagnosticFinding(
                 Layer.MACHINE,
                 Set.of(),
                 "the clock of " + node + " is " + DurationText.format(off.abs())
@@ -81,6 +81,6 @@ public final class ClockCheck {
                         + ": TURN credentials expire at the wrong time there",
                 "synchronize all nodes with the same time servers (\"timedatectl\" shows whether a "
                         + "clock is synchronized)",
-                off.abs().compareTo(HARMFUL_OFFSET) < 0 ? Set.of() : Set.of(DiagnosedFunction.MEDIA));
+                off.abs().compareTo(HARMFUL_OFFSET) < 0 ? Set.of() : Set.of(HealthCheckCategory.MEDIA));
     }
 }

@@ -14,9 +14,9 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.DiagnosticFinding.Layer;
+import org.trestle.node.console.HealthCheckCategory;
 
 /**
  * Checks that the owner of a data directory can read and write every file in it, which may not be so after root has
@@ -47,17 +47,17 @@ public final class DataDirectoryCheck {
         return isOpen || !files.inaccessible.isEmpty() ? null : files.owner.getName();
     }
 
-    public static List<Finding> findings(Path data) throws IOException {
+    public static List<DiagnosticFinding> findings(Path data) throws IOException {
         DataDirectoryCheck files = new DataDirectoryCheck(data, Files.getOwner(data));
         files.walk();
         return files.inaccessible.stream().map(files::finding).limit(1).toList();
     }
 
-    private Finding finding(Path file) {
+    private DiagnosticFinding finding(Path file) {
         String others = inaccessible.size() == 1 ? "" : " (and " + (inaccessible.size() - 1) + " more)";
-        return new Finding(
+        return new DiagnosticFinding(
                 Layer.MACHINE,
-                EnumSet.allOf(DiagnosedFunction.class),
+                EnumSet.allOf(HealthCheckCategory.class),
                 "the node's user " + owner.getName() + " cannot read and write " + file + others,
                 "type: chown -R " + owner.getName() + " " + data + " && chmod -R u+rwX " + data);
     }

@@ -16,32 +16,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.FailureCauses;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.shell.ConsoleException;
 
 /**
  * The command {@code xmpp doctor}. It runs the diagnostic checks of all subsystems in parallel, with a timeout that
  * suits interactive use.
  */
-public final class Doctor implements Capability {
+public final class Doctor implements Subsystem {
     private static final Logger log = LoggerFactory.getLogger(Doctor.class);
     private static final Duration TIMEOUT = Duration.ofMillis(4500);
 
     private static final int THREADS = 16;
 
-    private final List<Capability> parts;
+    private final List<Subsystem> parts;
     private final Duration timeout;
     private final ThreadPoolExecutor threads;
 
     /** @param parts the subsystems to check */
-    public Doctor(List<Capability> parts) {
+    public Doctor(List<Subsystem> parts) {
         this(parts, TIMEOUT);
     }
 
-    Doctor(List<Capability> parts, Duration timeout) {
+    Doctor(List<Subsystem> parts, Duration timeout) {
         this.timeout = timeout;
         this.parts = List.copyOf(parts);
         // Size the queue for two concurrent runs of "xmpp doctor", each with one task per subsystem.
@@ -76,7 +76,7 @@ public final class Doctor implements Capability {
     /** Runs the checks. Blocks for at most a few seconds. */
     DoctorReport diagnose(boolean strict) throws ConsoleException {
         long end = System.nanoTime() + timeout.toNanos();
-        Map<Capability, Future<List<Finding>>> checks = new LinkedHashMap<>();
+        Map<Subsystem, Future<List<DiagnosticFinding>>> checks = new LinkedHashMap<>();
         try {
             parts.forEach(part -> checks.put(part, threads.submit(part::findings)));
         } catch (RejectedExecutionException busy) {
@@ -84,7 +84,7 @@ public final class Doctor implements Capability {
             throw new ConsoleException(
                     ErrorCategory.BUSY, "other doctor commands are running; try again in a few seconds", busy);
         }
-        List<Finding> findings = new ArrayList<>();
+        List<DiagnosticFinding> findings = new ArrayList<>();
         checks.forEach((part, check) -> {
             try {
                 findings.addAll(check.get(Math.max(0, end - System.nanoTime()), TimeUnit.NANOSECONDS));
@@ -106,9 +106,9 @@ public final class Doctor implements Capability {
      * Returns the finding for a check that did not finish. The check might have found an outage, so the server
      * functions that it covers are reported as not verified.
      */
-    private static Finding incomplete(Capability part, String reason) {
-        return Finding.notVerified(
-                Finding.Layer.MACHINE,
+    private static DiagnosticFinding incomplete(Subsystem part, String reason) {
+        return DiagnosticFinding.notVerified(
+                DiagnosticFinding.Layer.MACHINE,
                 part.diagnosedFunctions(),
                 part.name() + ": " + reason,
                 "run \"xmpp doctor\" again");

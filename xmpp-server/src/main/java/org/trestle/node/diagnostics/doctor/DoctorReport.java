@@ -10,9 +10,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.CheckOutcome;
 import org.trestle.node.console.CheckResult;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.DiagnosticFinding.Layer;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 
@@ -24,13 +24,13 @@ import org.trestle.node.console.OutputSchema;
  *     the layers that depend on them
  * @param strict whether a check that is not verified affects the exit code; by default only an outage does
  */
-public record DoctorReport(List<Finding> checks, boolean strict) {
-    private static final Comparator<Finding> CAUSE_FIRST = Comparator.comparing(
-                    Finding::outcome, Comparator.<CheckOutcome>reverseOrder())
+public record DoctorReport(List<DiagnosticFinding> checks, boolean strict) {
+    private static final Comparator<DiagnosticFinding> CAUSE_FIRST = Comparator.comparing(
+                    DiagnosticFinding::outcome, Comparator.<CheckOutcome>reverseOrder())
             .thenComparing(finding -> finding.functions().isEmpty())
-            .thenComparing(Finding::layer)
+            .thenComparing(DiagnosticFinding::layer)
             .thenComparing(finding ->
-                    finding.functions().stream().min(Comparator.naturalOrder()).orElse(DiagnosedFunction.MEDIA));
+                    finding.functions().stream().min(Comparator.naturalOrder()).orElse(HealthCheckCategory.MEDIA));
 
     /**
      * The diagnosis of one server function, such as logins.
@@ -38,9 +38,9 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
      * @param because the finding that determines the outcome; null if the function is not in use
      */
     private record Answer(
-            DiagnosedFunction function,
+            HealthCheckCategory function,
             CheckOutcome outcome,
-            @Nullable Finding because) {}
+            @Nullable DiagnosticFinding because) {}
 
     private static final OutputFields<Answer> ANSWER = OutputFields.<Answer>of()
             .with("question", OutputSchema.TEXT, answer -> answer.function().jsonName())
@@ -48,27 +48,27 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
             .with("result", OutputSchema.TEXT, answer -> answer.outcome().jsonName())
             .optional(
                     "because",
-                    Finding.FIELDS,
+                    DiagnosticFinding.FIELDS,
                     answer -> answer.outcome() == CheckOutcome.VERIFIED ? null : answer.because());
 
     public static final OutputFields<DoctorReport> FIELDS = OutputFields.<DoctorReport>of()
             .with("success", OutputSchema.FLAG, report -> report.outcome() == CheckOutcome.VERIFIED)
             .with("cause", OutputSchema.TEXT, DoctorReport::headline)
             .with("answers", OutputSchema.list(ANSWER), DoctorReport::answers)
-            .with("findings", OutputSchema.list(Finding.FIELDS), report -> report.with(CheckOutcome.FAILED))
+            .with("findings", OutputSchema.list(DiagnosticFinding.FIELDS), report -> report.with(CheckOutcome.FAILED))
             .with(
                     "unknown",
                     OutputSchema.list(OutputSchema.TEXT),
                     report -> report.with(CheckOutcome.NOT_VERIFIED).stream()
-                            .map(Finding::description)
+                            .map(DiagnosticFinding::description)
                             .toList())
             .with("result", OutputSchema.TEXT, report -> report.outcome().jsonName())
-            .with("checks", OutputSchema.list(Finding.FIELDS), DoctorReport::checks)
+            .with("checks", OutputSchema.list(DiagnosticFinding.FIELDS), DoctorReport::checks)
             .withText(DoctorReport::text)
             .exit(DoctorReport::exitCode);
 
     public DoctorReport {
-        Set<DiagnosedFunction> refused = checks.stream()
+        Set<HealthCheckCategory> refused = checks.stream()
                 .filter(finding -> finding.layer() == Layer.LOGIN)
                 .flatMap(finding -> finding.stops().stream())
                 .collect(Collectors.toSet());
@@ -83,11 +83,11 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
      * Returns a "not verified" finding for logins and for media if no check covers them. Every server needs both, so a
      * lack of evidence must not count as success. Call bridges are optional and get no such finding.
      */
-    private static Stream<Finding> uncovered(List<Finding> checks) {
-        return Stream.of(DiagnosedFunction.LOGINS, DiagnosedFunction.MEDIA)
+    private static Stream<DiagnosticFinding> uncovered(List<DiagnosticFinding> checks) {
+        return Stream.of(HealthCheckCategory.LOGINS, HealthCheckCategory.MEDIA)
                 .filter(function ->
                         checks.stream().noneMatch(check -> check.functions().contains(function)))
-                .map(function -> Finding.notVerified(
+                .map(function -> DiagnosticFinding.notVerified(
                         Layer.NETWORK,
                         Set.of(function),
                         "no check has evidence that " + function.description(),
@@ -96,16 +96,16 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
 
     /**
      * Promotes a finding to an outage if it can explain why credentials are being refused. That is the case if its
-     * {@link Finding#mayStop} contains a server function in {@code refused}. Any other finding is returned unchanged.
+     * {@link DiagnosticFinding#mayStop} contains a server function in {@code refused}. Any other finding is returned unchanged.
      *
      * @param refused the server functions, such as logins, that fail because credentials are refused
      */
-    private static Finding explaining(Finding finding, Set<DiagnosedFunction> refused) {
-        Set<DiagnosedFunction> explained =
+    private static DiagnosticFinding explaining(DiagnosticFinding finding, Set<HealthCheckCategory> refused) {
+        Set<HealthCheckCategory> explained =
                 finding.mayStop().stream().filter(refused::contains).collect(Collectors.toSet());
         return explained.isEmpty()
                 ? finding
-                : new Finding(finding.layer(), explained, finding.description(), finding.remedy());
+                : new DiagnosticFinding(finding.layer(), explained, finding.description(), finding.remedy());
     }
 
     /** Returns the overall outcome. Warnings do not prevent success, because they break no function. */
@@ -124,7 +124,7 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
         };
     }
 
-    private List<Finding> with(CheckOutcome outcome) {
+    private List<DiagnosticFinding> with(CheckOutcome outcome) {
         return checks.stream().filter(check -> check.outcome() == outcome).toList();
     }
 
@@ -133,7 +133,7 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
      * function that no check covers is not verified.
      */
     private List<Answer> answers() {
-        return Stream.of(DiagnosedFunction.values())
+        return Stream.of(HealthCheckCategory.values())
                 .map(function -> checks.stream()
                         .filter(check -> check.functions().contains(function))
                         .findFirst()
@@ -153,24 +153,24 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
      * Returns the finding for the report's headline. This is the root cause of a failure, or, if nothing has failed,
      * the first inconclusive check.
      */
-    private Optional<Finding> leading() {
+    private Optional<DiagnosticFinding> leading() {
         return checks.stream()
                 .filter(check -> check.outcome() != CheckOutcome.VERIFIED)
                 .findFirst();
     }
 
     private String headline() {
-        return leading().map(Finding::description).orElse(String.join(", ", working()));
+        return leading().map(DiagnosticFinding::description).orElse(String.join(", ", working()));
     }
 
     private String text() {
-        StringBuilder text =
-                new StringBuilder(leading().map(Finding::text).orElse(outcome().prefix() + headline() + "\n"));
-        Set<Finding> printed = new HashSet<>();
+        StringBuilder text = new StringBuilder(
+                leading().map(DiagnosticFinding::text).orElse(outcome().prefix() + headline() + "\n"));
+        Set<DiagnosticFinding> printed = new HashSet<>();
         leading().ifPresent(printed::add);
         for (Answer answer : answers()) {
             text.append(marker(answer.outcome())).append(answer.function().description());
-            Finding because = answer.because();
+            DiagnosticFinding because = answer.because();
             if (because == null) {
                 text.append(": not in use\n");
             } else if (printed.add(because)) {
@@ -180,7 +180,7 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
                 text.append(answer.outcome() == CheckOutcome.NOT_VERIFIED ? ": not verified\n" : "\n");
             }
         }
-        for (Finding check : checks) {
+        for (DiagnosticFinding check : checks) {
             if (check.outcome() != CheckOutcome.VERIFIED && printed.add(check)) {
                 text.append(check.isProblem() ? "also: " : "not verified: ").append(check.details());
             }

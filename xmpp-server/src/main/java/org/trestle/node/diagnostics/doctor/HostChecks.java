@@ -5,12 +5,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.shell.ConsoleException;
 
 /** Checks the host: disk space, file descriptors and the clock. */
-public final class HostChecks implements Capability {
+public final class HostChecks implements Subsystem {
     private static final Duration TIMEOUT = Duration.ofSeconds(4);
 
     private final Supplier<HostResources> machine;
@@ -27,8 +27,8 @@ public final class HostChecks implements Capability {
     }
 
     @Override
-    public List<Finding> findings() throws ConsoleException {
-        List<Finding> found = new ArrayList<>(machine.get().findings());
+    public List<DiagnosticFinding> findings() throws ConsoleException {
+        List<DiagnosticFinding> found = new ArrayList<>(machine.get().findings());
         found.addAll(Await.done(clocks.check(), TIMEOUT).values());
         return found;
     }

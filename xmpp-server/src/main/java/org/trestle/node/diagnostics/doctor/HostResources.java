@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.DiagnosticFinding.Layer;
+import org.trestle.node.console.HealthCheckCategory;
 
 /**
  * The host resources that a node depends on.
@@ -67,32 +67,32 @@ public record HostResources(Path data, long free, long open, long maxDescriptors
         }
     }
 
-    public List<Finding> findings() {
+    public List<DiagnosticFinding> findings() {
         return Stream.of(disk(), descriptors()).filter(Objects::nonNull).toList();
     }
 
     /** Returns a finding if the data directory's disk is full or nearly full, and otherwise null. */
-    public @Nullable Finding disk() {
+    public @Nullable DiagnosticFinding disk() {
         if (free < 0 || free >= WARNING_FREE_BYTES) {
             return null;
         }
         boolean full = free < MIN_FREE_BYTES;
-        return new Finding(
+        return new DiagnosticFinding(
                 Layer.MACHINE,
-                full ? EnumSet.allOf(DiagnosedFunction.class) : EnumSet.noneOf(DiagnosedFunction.class),
+                full ? EnumSet.allOf(HealthCheckCategory.class) : EnumSet.noneOf(HealthCheckCategory.class),
                 "the disk of " + data + " is " + (full ? "full" : "nearly full") + ": " + (free >> 20)
                         + " MiB are free, and a node stops below " + (MIN_FREE_BYTES >> 20),
                 "free some space on it: \"df -h " + data + "\" names the disk");
     }
 
     /** Returns a finding if the process is close to its file descriptor limit, and otherwise null. */
-    public @Nullable Finding descriptors() {
+    public @Nullable DiagnosticFinding descriptors() {
         if (open < 0 || open * PERCENT <= maxDescriptors * WARNING_DESCRIPTOR_PERCENT) {
             return null;
         }
-        return new Finding(
+        return new DiagnosticFinding(
                 Layer.MACHINE,
-                EnumSet.allOf(DiagnosedFunction.class),
+                EnumSet.allOf(HealthCheckCategory.class),
                 "this node has " + open + " of " + maxDescriptors
                         + " file descriptors in use, and cannot accept connections when they run out",
                 "raise the limit (\"ulimit -n 65536\" before the start, or LimitNOFILE=65536 in the "

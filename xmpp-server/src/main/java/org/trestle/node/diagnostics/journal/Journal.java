@@ -16,14 +16,14 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.sessions.ClusterQuery;
-import org.trestle.node.sessions.RpcRowCodec;
+import org.trestle.node.sessions.StringRowJsonCodec;
 
 /**
  * Keeps this node's journal of cluster events in a file, and merges the journals of the other nodes on request.
@@ -43,7 +43,7 @@ public final class Journal implements AutoCloseable {
     private static final Duration MARK_INTERVAL = Duration.ofSeconds(10);
 
     private final Path file;
-    private final TaskMonitor writes;
+    private final BackgroundTaskHealth writes;
     private final Cluster cluster;
     private final Timers timers;
     private final Executor files;
@@ -51,7 +51,7 @@ public final class Journal implements AutoCloseable {
     private final JournalStore store = new JournalStore();
     private final JournalRecorder recorder;
     private final AtomicBoolean waiting = new AtomicBoolean();
-    private final List<Subscription> subscriptions = new ArrayList<>();
+    private final List<ListenerRegistration> subscriptions = new ArrayList<>();
     private volatile boolean closed;
     private volatile boolean writeFailed;
 
@@ -73,7 +73,7 @@ public final class Journal implements AutoCloseable {
             Timers timers,
             Executor files,
             MeterRegistry registry) {
-        this.writes = new TaskMonitor("journal", registry);
+        this.writes = new BackgroundTaskHealth("journal", registry);
         this.file = data.resolve("journal");
         this.cluster = cluster;
         this.timers = timers;
@@ -109,11 +109,12 @@ public final class Journal implements AutoCloseable {
                 return;
             }
             Instant last = Files.getLastModifiedTime(file).toInstant();
-            store.add(RpcRowCodec.decode(Files.readAllBytes(file)));
+            store.add(StringRowJsonCodec.decode(Files.readAllBytes(file)));
             String self = cluster.self().value();
             for (JournalEntry entry : store.all()) {
-                if (entry instanceof EpochEntry run && run.node().equals(self) && run.to() == null) {
-                    store.add(new EpochEntry(self, run.name(), run.epoch(), run.from(), last, NodeDownReason.KILLED));
+                if (entry instanceof NodeUptimeJournalEntry run && run.node().equals(self) && run.to() == null) {
+                    store.add(new NodeUptimeJournalEntry(
+                            self, run.name(), run.epoch(), run.from(), last, NodeDownReason.KILLED));
                 }
             }
         } catch (IOException | RuntimeException unreadable) {
@@ -142,7 +143,7 @@ public final class Journal implements AutoCloseable {
 
     private void write() {
         try {
-            DurableFiles.write(file, RpcRowCodec.encode(store.rows()));
+            DurableFiles.write(file, StringRowJsonCodec.encode(store.rows()));
             writeFailed = false;
             writes.succeeded();
         } catch (IOException unwritable) {
@@ -198,7 +199,7 @@ public final class Journal implements AutoCloseable {
     /** Blocks until the journal is on disk. */
     @Override
     public void close() {
-        subscriptions.forEach(Subscription::close);
+        subscriptions.forEach(ListenerRegistration::close);
         recorder.stopping();
         closed = true;
         write();

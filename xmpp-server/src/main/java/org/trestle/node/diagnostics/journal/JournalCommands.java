@@ -6,15 +6,15 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.console.TimeArgument;
 import org.trestle.node.shell.ConsoleException;
 
 /** The commands {@code xmpp cluster journal} and {@code xmpp cluster elections}. */
-public final class JournalCommands implements Capability {
+public final class JournalCommands implements Subsystem {
     /** The timeout of the commands, which is longer than the timeout for the response of a single node. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -53,7 +53,7 @@ public final class JournalCommands implements Capability {
                         (commands, request) -> commands.elections()));
     }
 
-    private JournalReport.History history(Request request) throws ConsoleException {
+    private JournalReport.History history(ConsoleRequest request) throws ConsoleException {
         String since = request.option("--since");
         String limit = request.option("--limit");
         Instant from = since == null ? Instant.MIN : TimeArgument.parseInstant(since, journal.now());
@@ -76,11 +76,12 @@ public final class JournalCommands implements Capability {
         throw new ConsoleException("--limit takes 1 to " + JournalStore.MAX_ENTRIES + ", not " + text);
     }
 
-    private List<TermEntry> elections() throws ConsoleException {
-        List<TermEntry> terms = new ArrayList<>(Await.done(journal.collect(), TIMEOUT).entries().stream()
-                .filter(TermEntry.class::isInstance)
-                .map(TermEntry.class::cast)
-                .toList());
+    private List<LeaderElectionJournalEntry> elections() throws ConsoleException {
+        List<LeaderElectionJournalEntry> terms =
+                new ArrayList<>(Await.done(journal.collect(), TIMEOUT).entries().stream()
+                        .filter(LeaderElectionJournalEntry.class::isInstance)
+                        .map(LeaderElectionJournalEntry.class::cast)
+                        .toList());
         Collections.reverse(terms);
         return terms.stream().limit(MAX_ELECTIONS).toList();
     }

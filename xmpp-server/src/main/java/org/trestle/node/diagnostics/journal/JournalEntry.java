@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * An event in the cluster. Several nodes observe the same event, each with different details, and their entries are
  * merged.
  */
-sealed interface JournalEntry permits TermEntry, EpochEntry, BridgeFailoverEntry {
+sealed interface JournalEntry permits LeaderElectionJournalEntry, NodeUptimeJournalEntry, BridgeFailoverJournalEntry {
     /** Identifies the event. The key is the same on all nodes. */
     String key();
 
@@ -25,9 +25,9 @@ sealed interface JournalEntry permits TermEntry, EpochEntry, BridgeFailoverEntry
     /** Decodes an entry, or returns null if this version does not know its kind. */
     static @Nullable JournalEntry of(List<String> row) {
         return switch (row.get(0)) {
-            case TermEntry.KIND -> TermEntry.of(row);
-            case EpochEntry.KIND -> EpochEntry.of(row);
-            case BridgeFailoverEntry.KIND -> BridgeFailoverEntry.of(row);
+            case LeaderElectionJournalEntry.KIND -> LeaderElectionJournalEntry.of(row);
+            case NodeUptimeJournalEntry.KIND -> NodeUptimeJournalEntry.of(row);
+            case BridgeFailoverJournalEntry.KIND -> BridgeFailoverJournalEntry.of(row);
             default -> null;
         };
     }

@@ -9,24 +9,24 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterListener;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
-import org.trestle.cluster.api.Election;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.ObservedLeaderChange;
 import org.trestle.cluster.time.Timers;
 
 /**
  * Records the cluster events that this node observes. Events are recorded only while the node is serving clients. After
  * a start or a partition, the node first replays many old events, whose real times it does not know.
  */
-final class JournalRecorder implements ClusterListener, Directory.Listener {
+final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.Listener {
     private final Cluster cluster;
     private final Function<NodeId, String> names;
     private final Timers timers;
     private final Consumer<JournalEntry> journal;
     private final Map<String, BridgeLocation> locations = new ConcurrentHashMap<>();
-    private volatile @Nullable EpochEntry own;
+    private volatile @Nullable NodeUptimeJournalEntry own;
     private volatile boolean started;
 
     /**
@@ -49,22 +49,22 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     }
 
     @Override
-    public void elected(Election election) {
+    public void elected(ObservedLeaderChange election) {
         NodeId before = election.before();
-        Election.StepDownReason stepDownReason = election.stepDownReason();
-        journal.accept(new TermEntry(
+        ObservedLeaderChange.StepDownReason stepDownReason = election.stepDownReason();
+        journal.accept(new LeaderElectionJournalEntry(
                 election.term(),
                 election.leader().value(),
                 names.apply(election.leader()),
                 election.at(),
                 before == null ? null : names.apply(before),
                 election.gap(),
-                stepDownReason == null ? null : TermOrEpochEndReason.of(stepDownReason)));
+                stepDownReason == null ? null : StepDownOrOutageReason.of(stepDownReason)));
     }
 
     @Override
     public void nodeUp(NodeId node, String name, long epoch) {
-        EpochEntry run = new EpochEntry(node.value(), name, epoch, timers.now(), null, null);
+        NodeUptimeJournalEntry run = new NodeUptimeJournalEntry(node.value(), name, epoch, timers.now(), null, null);
         if (node.equals(cluster.self())) {
             // Save the entry for this node's own start, so that serving(true) can add it to the journal. It cannot be
             // added now, because events are recorded only once the node is serving clients.
@@ -84,7 +84,7 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     }
 
     void serving(boolean now) {
-        EpochEntry run = own;
+        NodeUptimeJournalEntry run = own;
         if (now && run != null) {
             journal.accept(run);
         }
@@ -92,9 +92,9 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
 
     /** Records that this node is shutting down gracefully. */
     void stopping() {
-        EpochEntry run = own;
+        NodeUptimeJournalEntry run = own;
         if (run != null && cluster.serving()) {
-            journal.accept(new EpochEntry(
+            journal.accept(new NodeUptimeJournalEntry(
                     run.node(), run.name(), run.epoch(), run.from(), timers.now(), NodeDownReason.STOPPED));
         }
     }
@@ -102,8 +102,8 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     @Override
     public void nodeDown(NodeId node, String name, long epoch, NodeDownReason reason, Duration ago) {
         if (cluster.serving() || node.equals(cluster.self())) {
-            journal.accept(
-                    new EpochEntry(node.value(), name, epoch, null, timers.now().minus(ago), reason));
+            journal.accept(new NodeUptimeJournalEntry(
+                    node.value(), name, epoch, null, timers.now().minus(ago), reason));
         }
     }
 
@@ -113,8 +113,8 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     }
 
     @Override
-    public void detached(ComponentConnectionEntry attachment, Directory.Cause cause) {
-        updateLocation(attachment.domain(), cause == Directory.Cause.NODE_LOST);
+    public void detached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
+        updateLocation(attachment.domain(), cause == ClusterSessionDirectory.Cause.NODE_LOST);
     }
 
     private void updateLocation(String jid, boolean lost) {
@@ -142,7 +142,7 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
         }
         Instant now = timers.now();
         Instant gone = before.gone();
-        journal.accept(new BridgeFailoverEntry(
+        journal.accept(new BridgeFailoverJournalEntry(
                 jid,
                 before.connection().index() + ">"
                         + (after == null ? "" : after.connection().index()),

@@ -53,30 +53,31 @@ final class JournalReport {
             .with("silent", OutputSchema.list(OutputSchema.TEXT), History::silent)
             .withText(JournalReport::text);
 
-    private static final OutputFields<TermEntry> ELECTION = OutputFields.<TermEntry>of()
-            .with("at", OutputSchema.TEXT, TermEntry::at)
-            .with("term", OutputSchema.NUMBER, TermEntry::term)
-            .with("leader", OutputSchema.TEXT, TermEntry::name)
-            .optional("before", OutputSchema.TEXT, TermEntry::before)
-            .optional("silentMillis", OutputSchema.NUMBER, term -> millis(silence(term)));
+    private static final OutputFields<LeaderElectionJournalEntry> ELECTION =
+            OutputFields.<LeaderElectionJournalEntry>of()
+                    .with("at", OutputSchema.TEXT, LeaderElectionJournalEntry::at)
+                    .with("term", OutputSchema.NUMBER, LeaderElectionJournalEntry::term)
+                    .with("leader", OutputSchema.TEXT, LeaderElectionJournalEntry::name)
+                    .optional("before", OutputSchema.TEXT, LeaderElectionJournalEntry::before)
+                    .optional("silentMillis", OutputSchema.NUMBER, term -> millis(silence(term)));
 
-    static final OutputFields<List<TermEntry>> ELECTIONS =
+    static final OutputFields<List<LeaderElectionJournalEntry>> ELECTIONS =
             OutputFields.lines("elections", ELECTION, JournalReport::line, "no leader has been elected yet");
 
     private JournalReport() {}
 
-    private static @Nullable Duration silence(TermEntry term) {
+    private static @Nullable Duration silence(LeaderElectionJournalEntry term) {
         return term.name().equals(term.before()) ? null : term.gap();
     }
 
-    private static String line(TermEntry term) {
+    private static String line(LeaderElectionJournalEntry term) {
         Duration silence = silence(term);
         return second(term.at()) + "  term " + term.term() + "  " + term.name()
                 + (term.before() == null ? "" : " after " + term.before())
                 + (silence == null ? "" : ", which had been silent for " + silence.toMillis() + " ms");
     }
 
-    private static @Nullable String word(@Nullable TermOrEpochEndReason reason) {
+    private static @Nullable String word(@Nullable StepDownOrOutageReason reason) {
         return reason == null ? null : reason.id();
     }
 

@@ -34,9 +34,9 @@ final class JournalStore {
             }
             entries.put(now.key(), now);
             if (before == null) {
-                limit(TermEntry.class, MAX_ENTRIES);
-                limit(EpochEntry.class, MAX_ENTRIES);
-                limit(BridgeFailoverEntry.class, MAX_MOVES);
+                limit(LeaderElectionJournalEntry.class, MAX_ENTRIES);
+                limit(NodeUptimeJournalEntry.class, MAX_ENTRIES);
+                limit(BridgeFailoverJournalEntry.class, MAX_MOVES);
             }
             return true;
         }
@@ -58,7 +58,8 @@ final class JournalStore {
     /** Returns whether the journal records that this node has ever been up. */
     boolean knows(NodeId node) {
         return all().stream()
-                .anyMatch(entry -> entry instanceof EpochEntry run && run.node().equals(node.value()));
+                .anyMatch(entry -> entry instanceof NodeUptimeJournalEntry run
+                        && run.node().equals(node.value()));
     }
 
     void clear() {

@@ -21,9 +21,9 @@ final class Timeline {
      */
     private static final Duration SAME_EVENT_WINDOW = Duration.ofSeconds(5);
 
-    private final List<TermEntry> terms;
-    private final List<EpochEntry> runs;
-    private final List<BridgeFailoverEntry> moves;
+    private final List<LeaderElectionJournalEntry> terms;
+    private final List<NodeUptimeJournalEntry> runs;
+    private final List<BridgeFailoverJournalEntry> moves;
 
     /**
      * One Raft term with its events.
@@ -33,9 +33,9 @@ final class Timeline {
      * @param gap how long there was no leader afterwards; null for the current term, or if it is unknown
      */
     record TermSummary(
-            TermEntry term,
+            LeaderElectionJournalEntry term,
             @Nullable Instant to,
-            @Nullable TermOrEpochEndReason reason,
+            @Nullable StepDownOrOutageReason reason,
             @Nullable Duration gap,
             List<Event> events) {}
 
@@ -52,36 +52,37 @@ final class Timeline {
             Instant at,
             String type,
             String about,
-            @Nullable TermOrEpochEndReason reason,
+            @Nullable StepDownOrOutageReason reason,
             @Nullable String from,
             @Nullable String to,
             @Nullable Duration outage) {}
 
     /** @param entries ordered from oldest to newest */
     Timeline(List<JournalEntry> entries) {
-        terms = of(TermEntry.class, entries).toList();
-        runs = mergeEpochs(of(EpochEntry.class, entries)
-                .sorted(Comparator.comparing(EpochEntry::epoch))
+        terms = of(LeaderElectionJournalEntry.class, entries).toList();
+        runs = mergeEpochs(of(NodeUptimeJournalEntry.class, entries)
+                .sorted(Comparator.comparing(NodeUptimeJournalEntry::epoch))
                 .toList());
-        moves = of(BridgeFailoverEntry.class, entries).toList();
+        moves = of(BridgeFailoverJournalEntry.class, entries).toList();
     }
 
     /**
      * Merges a node's consecutive epochs (periods of service) if no downtime was recorded between them. Such epochs
      * occur when a node is briefly unreachable but is never declared lost. {@code all} must be ordered by epoch number.
      */
-    private static List<EpochEntry> mergeEpochs(List<EpochEntry> all) {
-        Map<String, EpochEntry> last = new HashMap<>();
-        List<EpochEntry> mergeEpochs = new ArrayList<>();
-        for (EpochEntry run : all) {
-            EpochEntry before = last.get(run.node());
+    private static List<NodeUptimeJournalEntry> mergeEpochs(List<NodeUptimeJournalEntry> all) {
+        Map<String, NodeUptimeJournalEntry> last = new HashMap<>();
+        List<NodeUptimeJournalEntry> mergeEpochs = new ArrayList<>();
+        for (NodeUptimeJournalEntry run : all) {
+            NodeUptimeJournalEntry before = last.get(run.node());
             Instant from = run.from();
             boolean continued = before != null
                     && from != null
                     && (before.to() == null || before.to().isAfter(from));
             if (before != null && continued) {
                 mergeEpochs.remove(before);
-                run = new EpochEntry(run.node(), run.name(), run.epoch(), before.from(), run.to(), run.reason());
+                run = new NodeUptimeJournalEntry(
+                        run.node(), run.name(), run.epoch(), before.from(), run.to(), run.reason());
             }
             last.put(run.node(), run);
             mergeEpochs.add(run);
@@ -101,8 +102,8 @@ final class Timeline {
         List<Event> events = events();
         List<TermSummary> summaries = new ArrayList<>();
         for (int i = terms.size() - 1; i >= 0 && summaries.size() < max; i--) {
-            TermEntry term = terms.get(i);
-            TermEntry next = i + 1 < terms.size() ? terms.get(i + 1) : null;
+            LeaderElectionJournalEntry term = terms.get(i);
+            LeaderElectionJournalEntry next = i + 1 < terms.size() ? terms.get(i + 1) : null;
             if (next != null && next.at().isBefore(since)) {
                 break;
             }
@@ -120,21 +121,23 @@ final class Timeline {
         return summaries;
     }
 
-    private TermSummary summary(TermEntry term, @Nullable TermEntry next, List<Event> events) {
+    private TermSummary summary(
+            LeaderElectionJournalEntry term, @Nullable LeaderElectionJournalEntry next, List<Event> events) {
         if (next == null) {
             return new TermSummary(term, null, null, null, events);
         }
         Duration gap = next.gap();
-        EpochEntry run = last(term, gap == null ? next.at() : next.at().minus(gap), gap == null);
+        NodeUptimeJournalEntry run =
+                last(term, gap == null ? next.at() : next.at().minus(gap), gap == null);
         Instant to = gap != null ? next.at().minus(gap) : run != null ? run.to() : null;
         if (gap == null && to != null) {
             gap = Duration.between(to, next.at());
         }
-        TermOrEpochEndReason reason = run != null && run.reason() != null
-                ? TermOrEpochEndReason.of(run.reason())
+        StepDownOrOutageReason reason = run != null && run.reason() != null
+                ? StepDownOrOutageReason.of(run.reason())
                 : next.stepDownReason() != null
                         ? next.stepDownReason()
-                        : next.gap() == null ? null : TermOrEpochEndReason.LATE;
+                        : next.gap() == null ? null : StepDownOrOutageReason.LATE;
         // If the term ended because its leader went down, do not also list that as one of the term's events.
         String name = term.name();
         Instant lost = run == null ? null : run.to();
@@ -156,9 +159,9 @@ final class Timeline {
      * @param any true if no node observed when the term ended. The leader may then have gone down at any time between
      *     the start of the term and {@code end}.
      */
-    private @Nullable EpochEntry last(TermEntry term, Instant end, boolean any) {
-        EpochEntry last = null;
-        for (EpochEntry run : runs) {
+    private @Nullable NodeUptimeJournalEntry last(LeaderElectionJournalEntry term, Instant end, boolean any) {
+        NodeUptimeJournalEntry last = null;
+        for (NodeUptimeJournalEntry run : runs) {
             Instant to = run.to();
             if (to == null || !run.node().equals(term.leader())) {
                 continue;
@@ -174,8 +177,8 @@ final class Timeline {
     /** Returns the events, the oldest first. */
     private List<Event> events() {
         List<Event> events = new ArrayList<>();
-        for (EpochEntry run : runs) {
-            EpochEntry before = runs.stream()
+        for (NodeUptimeJournalEntry run : runs) {
+            NodeUptimeJournalEntry before = runs.stream()
                     .filter(other -> other.node().equals(run.node()) && other.epoch() < run.epoch())
                     .reduce((earlier, later) -> later)
                     .orElse(null);
@@ -194,10 +197,10 @@ final class Timeline {
             }
             if (to != null && run.reason() != null) {
                 events.add(new Event(
-                        to, "node-lost", run.name(), TermOrEpochEndReason.of(run.reason()), null, null, null));
+                        to, "node-lost", run.name(), StepDownOrOutageReason.of(run.reason()), null, null, null));
             }
         }
-        for (BridgeFailoverEntry move : moves) {
+        for (BridgeFailoverJournalEntry move : moves) {
             if (move.to() != null || moves.stream().noneMatch(other -> other.follows(move))) {
                 events.add(new Event(
                         move.at(),

@@ -4,15 +4,15 @@ import java.time.Duration;
 import java.util.List;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.console.TimeArgument;
 import org.trestle.node.shell.ConsoleException;
 
 /** The commands {@code xmpp load}, {@code xmpp rates} and {@code xmpp log}, which cover all nodes. */
-public final class ActivityCommands implements Capability {
+public final class ActivityCommands implements Subsystem {
     /** The timeout of the commands, which is longer than the timeout for the response of a single node. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -59,7 +59,7 @@ public final class ActivityCommands implements Capability {
                         (commands, request) -> Await.done(commands.monitor.log(), TIMEOUT)));
     }
 
-    private ActivityRange rates(Request request) throws ConsoleException {
+    private ActivityRange rates(ConsoleRequest request) throws ConsoleException {
         String text = request.option("--last");
         Duration length =
                 text == null ? Duration.ofHours(1) : TimeArgument.parseDuration(text, ActivityHistory.RETENTION);

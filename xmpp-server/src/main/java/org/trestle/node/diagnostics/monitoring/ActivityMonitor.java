@@ -31,7 +31,7 @@ public final class ActivityMonitor implements AutoCloseable {
     private final Timers timers;
     private final ClusterQuery query;
     private final RoundTripTimes delays = new RoundTripTimes();
-    private final BridgeLocations bridges;
+    private final CallBridgeNodeLocator bridges;
     private final ActivityHistory samples;
     final LogBuffer logBuffer;
     /** The latest load of each node, which is shown while that node does not respond. */
@@ -54,7 +54,7 @@ public final class ActivityMonitor implements AutoCloseable {
             @Nullable Duration delay) {}
 
     public ActivityMonitor(
-            Cluster cluster, Timers timers, MeterReader counters, BridgeLocations bridges, LogBuffer logBuffer) {
+            Cluster cluster, Timers timers, MeterReader counters, CallBridgeNodeLocator bridges, LogBuffer logBuffer) {
         this.cluster = cluster;
         this.timers = timers;
         this.bridges = bridges;
@@ -94,13 +94,13 @@ public final class ActivityMonitor implements AutoCloseable {
         loads();
     }
 
-    List<BridgeLocations.Location> bridgeLocations() {
+    List<CallBridgeNodeLocator.Location> bridgeLocations() {
         return bridges.locations();
     }
 
     /** Returns whether call bridges are configured and all of them are connected. */
     public boolean bridgesConnected() {
-        List<BridgeLocations.Location> bridgeLocations = bridgeLocations();
+        List<CallBridgeNodeLocator.Location> bridgeLocations = bridgeLocations();
         return !bridgeLocations.isEmpty()
                 && bridgeLocations.stream().noneMatch(place -> place.nodes().isEmpty());
     }

@@ -14,7 +14,7 @@ import org.trestle.node.console.DurationText;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.diagnostics.monitoring.ActivityMonitor.NodeLoad;
-import org.trestle.node.diagnostics.monitoring.BridgeLocations.Location;
+import org.trestle.node.diagnostics.monitoring.CallBridgeNodeLocator.Location;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** Formats load, activity and log lines as text and JSON. */

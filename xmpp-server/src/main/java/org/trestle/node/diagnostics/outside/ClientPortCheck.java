@@ -18,7 +18,8 @@ final class ClientPortCheck {
     private ClientPortCheck() {}
 
     /** Returns the result for the port and, if TLS was negotiated, for its certificate. */
-    static List<OutsideCheck> run(String domain, InetSocketAddress target, boolean directTls, CertificateTrust trust) {
+    static List<OutsideCheck> run(
+            String domain, InetSocketAddress target, boolean directTls, ServerCertificateTrustCheck trust) {
         String host = NetUtil.toAddressString(target.getAddress());
         int port = target.getPort();
         String name = "TCP port " + port + " of " + host;

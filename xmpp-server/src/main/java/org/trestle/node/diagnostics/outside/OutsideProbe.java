@@ -49,15 +49,19 @@ public final class OutsideProbe {
     private static final String PUBLISH =
             "publish the records that \"dns expected --public\" prints in the public zone";
 
-    private final ProbeTicket ticket;
+    private final ProbeTargetsAndCredentials ticket;
     private final DnsResolver resolver;
-    private final CertificateTrust trust;
+    private final ServerCertificateTrustCheck trust;
     private final Executor threads;
     private final Set<InetAddress> clientAddresses = ConcurrentHashMap.newKeySet();
     private volatile String ownAddress = "";
 
     /** @param threads must start a thread for each task, because tasks wait for each other */
-    public OutsideProbe(ProbeTicket ticket, DnsResolver resolver, CertificateTrust trust, Executor threads) {
+    public OutsideProbe(
+            ProbeTargetsAndCredentials ticket,
+            DnsResolver resolver,
+            ServerCertificateTrustCheck trust,
+            Executor threads) {
         this.ticket = ticket;
         this.resolver = resolver;
         this.trust = trust;
@@ -79,11 +83,11 @@ public final class OutsideProbe {
     }
 
     /** Submits the report to a node over HTTPS, and returns the node's reply, or null if no node is reachable. */
-    public ReportSender.@Nullable Reply submit(OutsideReport report) {
+    public ExternalProbeReportSender.@Nullable Reply submit(OutsideReport report) {
         Set<InetAddress> addresses = new LinkedHashSet<>(clientAddresses);
         ticket.nodes().forEach(node -> addresses.addAll(addresses(node.host())));
         addresses.removeIf(ticket.inside()::contains);
-        return new ReportSender(ticket, threads).send(report, addresses);
+        return new ExternalProbeReportSender(ticket, threads).send(report, addresses);
     }
 
     private List<OutsideCheck> clients(String domain) {
@@ -119,7 +123,7 @@ public final class OutsideProbe {
                     Subject.DOMAIN, check.host(), 0, check.outcome(), check.description(), check.remedy()));
             // DNS gave no usable address. Test the nodes' ports at the addresses that the cluster supplied, so that one
             // run reports all problems.
-            for (ProbeTicket.NodeEndpoints node : ticket.nodes()) {
+            for (ProbeTargetsAndCredentials.NodeEndpoints node : ticket.nodes()) {
                 addresses(node.host()).stream()
                         .filter(address -> !ticket.inside().contains(address))
                         .forEach(address -> targets.put(new InetSocketAddress(address, node.clientPort()), false));
@@ -168,13 +172,15 @@ public final class OutsideProbe {
     }
 
     private List<OutsideCheck> joinName(String joinName) {
-        String host = JoinPageHostCheck.host(joinName);
+        String host = CallJoinPageHostCheck.host(joinName);
         List<InetAddress> addresses = addresses(host);
         if (addresses.isEmpty()) {
-            return List.of(JoinPageHostCheck.unresolved(joinName));
+            return List.of(CallJoinPageHostCheck.unresolved(joinName));
         }
-        JoinPageHostCheck check = new JoinPageHostCheck(
-                ticket.nodes().stream().map(ProbeTicket.NodeEndpoints::identity).collect(Collectors.toSet()),
+        CallJoinPageHostCheck check = new CallJoinPageHostCheck(
+                ticket.nodes().stream()
+                        .map(ProbeTargetsAndCredentials.NodeEndpoints::identity)
+                        .collect(Collectors.toSet()),
                 trust,
                 TIMEOUT);
         return concurrently(addresses.stream().limit(MAX_TARGETS).map(address -> () -> {
@@ -182,7 +188,7 @@ public final class OutsideProbe {
                 return List.of(privateRecord(Subject.JOIN_NAME, host, address));
             }
             if (!hasRoute(address)) {
-                return List.of(noRoute(Subject.JOIN_NAME, address, JoinPageHostCheck.port(joinName)));
+                return List.of(noRoute(Subject.JOIN_NAME, address, CallJoinPageHostCheck.port(joinName)));
             }
             // Turn "not verified" into a failure for an address that does not answer. This probe runs outside the
             // firewall, so guests cannot reach that address either.
@@ -210,11 +216,12 @@ public final class OutsideProbe {
         }
         return concurrently(relays.stream().limit(MAX_TARGETS).map(relay -> () -> {
             String host = NetUtil.toAddressString(relay.getAddress());
-            return relay(new ProbeTicket.RelayEndpoints(host, relay.getPort(), host, List.of(), "", null));
+            return relay(
+                    new ProbeTargetsAndCredentials.RelayEndpoints(host, relay.getPort(), host, List.of(), "", null));
         }));
     }
 
-    private List<OutsideCheck> relay(ProbeTicket.RelayEndpoints relay) {
+    private List<OutsideCheck> relay(ProbeTargetsAndCredentials.RelayEndpoints relay) {
         InetAddress address = NetUtil.createInetAddressFromIpAddressString(relay.host());
         if (address == null || ticket.inside().contains(address)) {
             return List.of(RelayPathChecks.privateAddress(relay.host(), relay.port()));
@@ -260,7 +267,8 @@ public final class OutsideProbe {
      * Checks a TURN relay's TLS host name as a browser would: the name must resolve to the relay, and the relay's
      * certificate must be valid for it.
      */
-    private List<OutsideCheck> relayCertificate(ProbeTicket.RelayEndpoints relay, InetSocketAddress target) {
+    private List<OutsideCheck> relayCertificate(
+            ProbeTargetsAndCredentials.RelayEndpoints relay, InetSocketAddress target) {
         String name = relay.tlsHost();
         if (!addresses(name).contains(target.getAddress())) {
             return List.of(OutsideCheck.failed(

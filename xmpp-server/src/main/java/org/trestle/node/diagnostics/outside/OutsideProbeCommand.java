@@ -18,9 +18,9 @@ import org.trestle.node.config.HostName;
 import org.trestle.node.console.CheckOutcome;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.console.Request;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.pki.Certificates;
@@ -43,7 +43,7 @@ public final class OutsideProbeCommand {
      *
      * @param submitted whether a node has accepted the probe's report
      * @param note tells the operator whether the report was submitted; empty if the probe ran without a
-     *     {@link ProbeTicket} from the cluster
+     *     {@link ProbeTargetsAndCredentials} from the cluster
      * @param command the command with which the operator can submit the report manually; null if there is no reason to
      *     do so
      */
@@ -95,9 +95,9 @@ public final class OutsideProbeCommand {
         });
     }
 
-    private static Run run(Request request) throws ConsoleException, IOException {
-        ProbeTicket ticket = ticket(request.argument(0));
-        CertificateTrust trust = new CertificateTrust(privateRoots(request.option("--ca")));
+    private static Run run(ConsoleRequest request) throws ConsoleException, IOException {
+        ProbeTargetsAndCredentials ticket = ticket(request.argument(0));
+        ServerCertificateTrustCheck trust = new ServerCertificateTrustCheck(privateRoots(request.option("--ca")));
         DnsResolver resolver = DnsResolver.withoutNode(request.option("--resolver"));
         ExecutorService threads = Executors.newCachedThreadPool(task -> {
             Thread thread = new Thread(task, "probe");
@@ -118,7 +118,7 @@ public final class OutsideProbeCommand {
     }
 
     private static Run submit(OutsideProbe probe, OutsideReport report) {
-        ReportSender.Reply reply = probe.submit(report);
+        ExternalProbeReportSender.Reply reply = probe.submit(report);
         if (reply == null) {
             return new Run(
                     report,
@@ -131,17 +131,17 @@ public final class OutsideProbeCommand {
                 : new Run(report, false, "The cluster has refused these results: " + reply.refusal(), null);
     }
 
-    private static ProbeTicket ticket(String argument) throws ConsoleException {
-        if (!argument.strip().startsWith(ProbeTicket.PREFIX) || argument.contains(".")) {
+    private static ProbeTargetsAndCredentials ticket(String argument) throws ConsoleException {
+        if (!argument.strip().startsWith(ProbeTargetsAndCredentials.PREFIX) || argument.contains(".")) {
             String domain = argument.replaceFirst("\\.$", "");
             String problem = HostName.problem(SubjectAltNames.ascii(domain));
             if (problem != null) {
                 throw new ConsoleException("give an XMPP domain such as example.com, or the ticket that "
                         + "\"trestle probe ticket\" prints on a node");
             }
-            return ProbeTicket.ofDomain(domain);
+            return ProbeTargetsAndCredentials.ofDomain(domain);
         }
-        ProbeTicket ticket = ProbeTicket.decode(argument);
+        ProbeTargetsAndCredentials ticket = ProbeTargetsAndCredentials.decode(argument);
         if (ticket.expires().isBefore(Instant.now())) {
             throw new ConsoleException(
                     "the ticket expired at " + ticket.expires() + "; run \"trestle probe ticket\" on a node again");

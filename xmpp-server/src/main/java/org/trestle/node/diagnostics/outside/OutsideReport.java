@@ -42,11 +42,11 @@ public record OutsideReport(String from, Instant finished, Duration duration, Li
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of(from, Long.toString(finished.toEpochMilli()), Long.toString(duration.toMillis())));
         checks.forEach(check -> rows.add(check.row()));
-        return CopyableTextCodec.encode(PREFIX, rows);
+        return CopyPasteTokenCodec.encode(PREFIX, rows);
     }
 
     public static OutsideReport decode(String text) throws ConsoleException {
-        return CopyableTextCodec.decode(
+        return CopyPasteTokenCodec.decode(
                 PREFIX,
                 text,
                 "probe report",

@@ -116,7 +116,7 @@ public final class RelayPathChecks {
      *
      * @param working a listening port of the relay that is known to answer; null if there is none
      */
-    static OutsideCheck sampleRange(ProbeTicket.RelayEndpoints relay, @Nullable ProbeTarget working) {
+    static OutsideCheck sampleRange(ProbeTargetsAndCredentials.RelayEndpoints relay, @Nullable ProbeTarget working) {
         ProbeLogin login = relay.login();
         String untested = "the relay ports of " + relay.host() + " were not tested: ";
         if (working == null || login == null) {

@@ -16,17 +16,17 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.DiagnosticFinding.Layer;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.dns.SrvTargets;
 import org.trestle.node.dns.SrvTargets.Target;
+import org.trestle.node.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.LoginJournal;
-import org.trestle.node.sessions.ResolvedRefusalTracker;
-import org.trestle.node.settings.SharedSettings;
-import org.trestle.turn.journal.RefusalTracker;
+import org.trestle.node.settings.ClusterWideSettingsStore;
+import org.trestle.turn.journal.RejectedRequestTracker;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /**
@@ -59,10 +59,10 @@ public final class BridgeProbe {
      */
     public record Parts(
             Cluster cluster,
-            SharedSettings settings,
+            ClusterWideSettingsStore settings,
             CallBridges callBridges,
             LoginJournal journal,
-            ResolvedRefusalTracker settled,
+            BridgeLoginRecoveryTracker settled,
             DnsResolver resolver,
             ClusterQuery everyone,
             Executor threads) {}
@@ -141,17 +141,17 @@ public final class BridgeProbe {
      * Returns findings that list which call bridges are connected. A disconnected one is reported as not verified,
      * because only a connection proves that a call bridge has the right address and secret.
      */
-    List<Finding> connections() {
+    List<DiagnosticFinding> connections() {
         List<String> connected = new ArrayList<>();
         List<String> absent = new ArrayList<>();
         parts.callBridges().list().forEach(bridge -> (isConnected(bridge) ? connected : absent).add(bridge.name()));
-        Set<DiagnosedFunction> bridges = Set.of(DiagnosedFunction.BRIDGES);
-        List<Finding> found = new ArrayList<>();
+        Set<HealthCheckCategory> bridges = Set.of(HealthCheckCategory.BRIDGES);
+        List<DiagnosticFinding> found = new ArrayList<>();
         if (!connected.isEmpty()) {
-            found.add(Finding.verified(Layer.LOGIN, bridges, "connected: " + String.join(", ", connected)));
+            found.add(DiagnosticFinding.verified(Layer.LOGIN, bridges, "connected: " + String.join(", ", connected)));
         }
         if (!absent.isEmpty()) {
-            found.add(Finding.notVerified(
+            found.add(DiagnosticFinding.notVerified(
                     Layer.LOGIN,
                     connected.isEmpty() ? bridges : Set.of(),
                     (absent.size() == 1 ? "the call bridge " : "the call bridges ") + String.join(", ", absent)
@@ -198,7 +198,7 @@ public final class BridgeProbe {
 
     private @Nullable String refused(String name, String jid) {
         Instant since = Instant.now().minus(RECENT);
-        String shown = TerminalEscaper.quoted(jid, RefusalTracker.MAX_NAME_LENGTH);
+        String shown = TerminalEscaper.quoted(jid, RejectedRequestTracker.MAX_NAME_LENGTH);
         return parts.journal().refusals().stream()
                 .filter(line -> line.cause().isOfComponent()
                         && shown.equals(line.username())

@@ -19,9 +19,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.DiagnosticFinding.Layer;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.ClusterQuery.Replies;
@@ -63,7 +63,7 @@ public final class PortProbe {
             Executor threads) {}
 
     /**
-     * A port of a node. {@code purpose} says what the port is for: it is the JSON name of a {@link DiagnosedFunction},
+     * A port of a node. {@code purpose} says what the port is for: it is the JSON name of a {@link HealthCheckCategory},
      * or {@link #SHARED}.
      */
     private record NodePort(String node, String purpose, String port) {}
@@ -98,10 +98,10 @@ public final class PortProbe {
                 port(
                         ports,
                         peer,
-                        DiagnosedFunction.LOGINS.jsonName(),
+                        HealthCheckCategory.LOGINS.jsonName(),
                         peer.client().port(),
                         addresses);
-                port(ports, peer, DiagnosedFunction.BRIDGES.jsonName(), parts.componentPort(), addresses);
+                port(ports, peer, HealthCheckCategory.BRIDGES.jsonName(), parts.componentPort(), addresses);
                 if (parts.sharedPort() != 0) {
                     port(ports, peer, SHARED, parts.sharedPort(), addresses);
                 }
@@ -153,11 +153,11 @@ public final class PortProbe {
         }
     }
 
-    CompletionStage<List<Finding>> check() {
+    CompletionStage<List<DiagnosticFinding>> check() {
         return parts.everyone().query(SUBJECT).thenApply(this::findings);
     }
 
-    private List<Finding> findings(Replies answers) {
+    private List<DiagnosticFinding> findings(Replies answers) {
         List<NodePort> open = new ArrayList<>();
         Map<NodePort, List<String>> errors = new HashMap<>();
         answers.rows()
@@ -175,8 +175,8 @@ public final class PortProbe {
                 .map(NodePort::node)
                 .collect(Collectors.toSet());
         open.removeIf(port -> errors.getOrDefault(port, List.of("")).contains(""));
-        List<Finding> found = new ArrayList<>();
-        for (DiagnosedFunction purpose : DiagnosedFunction.values()) {
+        List<DiagnosticFinding> found = new ArrayList<>();
+        for (HealthCheckCategory purpose : HealthCheckCategory.values()) {
             List<NodePort> unreachable = open.stream()
                     .filter(port -> port.purpose().equals(purpose.jsonName()))
                     .toList();
@@ -185,11 +185,11 @@ public final class PortProbe {
                         purpose,
                         unreachable,
                         errors.getOrDefault(unreachable.get(0), List.of("")).get(0),
-                        purpose == DiagnosedFunction.LOGINS ? shared : Set.of()));
+                        purpose == HealthCheckCategory.LOGINS ? shared : Set.of()));
             }
         }
         if (!answers.unresponsive().isEmpty()) {
-            found.add(Finding.silentNodes(answers.unresponsive()));
+            found.add(DiagnosticFinding.silentNodes(answers.unresponsive()));
         }
         return found;
     }
@@ -200,18 +200,18 @@ public final class PortProbe {
      *
      * @param shared the nodes that clients can still reach through the port shared with HTTPS
      */
-    private Finding finding(
-            DiagnosedFunction purpose, List<NodePort> unreachable, String category, Set<String> shared) {
+    private DiagnosticFinding finding(
+            HealthCheckCategory purpose, List<NodePort> unreachable, String category, Set<String> shared) {
         List<String> nodes = unreachable.stream().map(NodePort::node).toList();
         boolean isHere = parts.cluster().status().peers().stream()
                 .anyMatch(peer -> peer.id().equals(parts.cluster().self())
                         && nodes.contains(peer.name())
                         && !shared.contains(peer.name()));
         String viaSharedPort = nodes.stream().filter(shared::contains).collect(Collectors.joining(", "));
-        boolean isOpenToSome =
-                purpose == DiagnosedFunction.BRIDGES && parts.bridgesConnected().getAsBoolean();
+        boolean isOpenToSome = purpose == HealthCheckCategory.BRIDGES
+                && parts.bridgesConnected().getAsBoolean();
         String port = unreachable.stream().map(NodePort::port).distinct().collect(Collectors.joining(" or "));
-        return new Finding(
+        return new DiagnosticFinding(
                 Layer.NETWORK,
                 isHere && !isOpenToSome ? Set.of(purpose) : Set.of(),
                 "no other node can reach port " + port + " of " + String.join(", ", nodes) + ": " + category
@@ -220,7 +220,7 @@ public final class PortProbe {
                                 ? ""
                                 : "; users can connect through the shared port of " + viaSharedPort),
                 "allow TCP to port " + port + " of " + String.join(", ", nodes) + " in the firewall, from "
-                        + (purpose == DiagnosedFunction.LOGINS
+                        + (purpose == HealthCheckCategory.LOGINS
                                 ? "everybody"
                                 : "call bridges and from the other nodes, which probe it"));
     }

@@ -10,21 +10,21 @@ import java.util.concurrent.CompletionStage;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CheckOutcome;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.sessions.ClusterQuery.Replies;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** The command {@code probe callbridge}. */
-public final class ProbeCommands implements Capability {
+public final class ProbeCommands implements Subsystem {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final CallBridges callBridges;
@@ -94,23 +94,24 @@ public final class ProbeCommands implements Capability {
      * name is only a warning while any call bridge is connected, because some call bridges do not verify names.
      */
     @Override
-    public List<Finding> findings() throws ConsoleException {
+    public List<DiagnosticFinding> findings() throws ConsoleException {
         CompletionStage<List<ProbeStep>> misnamed = probe.misnamed();
-        List<Finding> findings = new ArrayList<>(Await.done(ports.check(), TIMEOUT));
-        Set<DiagnosedFunction> stopped = probe.isAnyConnected() ? Set.of() : Set.of(DiagnosedFunction.BRIDGES);
+        List<DiagnosticFinding> findings = new ArrayList<>(Await.done(ports.check(), TIMEOUT));
+        Set<HealthCheckCategory> stopped = probe.isAnyConnected() ? Set.of() : Set.of(HealthCheckCategory.BRIDGES);
         Await.done(misnamed, TIMEOUT).stream()
-                .map(step -> new Finding(Finding.Layer.CERTIFICATE, stopped, step.description(), step.remedy()))
+                .map(step -> new DiagnosticFinding(
+                        DiagnosticFinding.Layer.CERTIFICATE, stopped, step.description(), step.remedy()))
                 .forEach(findings::add);
         findings.addAll(probe.connections());
         return findings;
     }
 
     @Override
-    public Set<DiagnosedFunction> diagnosedFunctions() {
-        return Set.of(DiagnosedFunction.LOGINS, DiagnosedFunction.BRIDGES);
+    public Set<HealthCheckCategory> diagnosedFunctions() {
+        return Set.of(HealthCheckCategory.LOGINS, HealthCheckCategory.BRIDGES);
     }
 
-    private ProbeResults callBridge(Request request) throws ConsoleException {
+    private ProbeResults callBridge(ConsoleRequest request) throws ConsoleException {
         String name = request.argument(0);
         if (callBridges.find(name) == null) {
             throw new ConsoleException(
@@ -144,7 +145,7 @@ public final class ProbeCommands implements Capability {
                 .map(failed -> "FAILURE: from " + failed.getKey() + ": "
                         + TerminalEscaper.of(failed.getValue().description()) + "\n  "
                         + failed.getValue().remedy() + "\n")
-                .orElseGet(() -> Finding.silentNodes(results.silent()).text());
+                .orElseGet(() -> DiagnosticFinding.silentNodes(results.silent()).text());
     }
 
     private static String text(ProbeResults results) {

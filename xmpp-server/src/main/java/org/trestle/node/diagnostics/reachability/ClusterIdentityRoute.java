@@ -3,10 +3,10 @@ package org.trestle.node.diagnostics.reachability;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
-import org.trestle.node.diagnostics.outside.JoinPageHostCheck;
+import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.node.diagnostics.outside.CallJoinPageHostCheck;
 import org.trestle.node.web.body.JsonResponses;
 import org.trestle.node.web.body.JsonRoute;
 
@@ -17,11 +17,11 @@ import org.trestle.node.web.body.JsonRoute;
 record ClusterIdentityRoute(Supplier<String> identity) implements JsonRoute {
     @Override
     public boolean serves(String path) {
-        return path.equals(JoinPageHostCheck.IDENTITY_PATH);
+        return path.equals(CallJoinPageHostCheck.IDENTITY_PATH);
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         return HttpRoute.now(
                 request.method().equals("GET")
                         ? JsonResponses.of(

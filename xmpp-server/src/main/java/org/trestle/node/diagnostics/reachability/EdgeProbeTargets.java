@@ -1,7 +1,7 @@
 package org.trestle.node.diagnostics.reachability;
 
 import java.util.List;
-import org.trestle.node.diagnostics.outside.ProbeTicket;
+import org.trestle.node.diagnostics.outside.ProbeTargetsAndCredentials;
 
 /**
  * Supplies the edge proxies' addresses that the outside probe should test. In a cluster with edges, outside clients use
@@ -17,7 +17,7 @@ public interface EdgeProbeTargets {
         }
 
         @Override
-        public List<ProbeTicket.RelayEndpoints> relays() {
+        public List<ProbeTargetsAndCredentials.RelayEndpoints> relays() {
             return List.of();
         }
 
@@ -32,7 +32,7 @@ public interface EdgeProbeTargets {
     /**
      * Returns the edge proxies' TURN relays that are offered to outside clients, each with newly issued credentials.
      */
-    List<ProbeTicket.RelayEndpoints> relays();
+    List<ProbeTargetsAndCredentials.RelayEndpoints> relays();
 
     /**
      * Returns the host names, with optional ports, under which the edge proxies serve the web page for joining calls.

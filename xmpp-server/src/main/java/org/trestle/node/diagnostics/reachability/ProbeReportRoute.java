@@ -6,12 +6,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.diagnostics.outside.ExternalProbeReportSender;
 import org.trestle.node.diagnostics.outside.OutsideReport;
-import org.trestle.node.diagnostics.outside.ReportSender;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.web.body.JsonResponses;
 import org.trestle.node.web.body.JsonRoute;
@@ -23,10 +23,10 @@ public final class ProbeReportRoute implements JsonRoute {
     private static final String BROWSER_PATH = "/api/relays/report";
     private static final int MAX_BODY_BYTES = 32 << 10;
 
-    private final EvidenceStore store;
+    private final ReachabilityReportStore store;
     private final AdminAuthenticator administrators;
 
-    public ProbeReportRoute(EvidenceStore store, AdminAuthenticator administrators) {
+    public ProbeReportRoute(ReachabilityReportStore store, AdminAuthenticator administrators) {
         this.store = store;
         this.administrators = administrators;
     }
@@ -37,7 +37,7 @@ public final class ProbeReportRoute implements JsonRoute {
      */
     public HttpRoute identityRoute() {
         return new ClusterIdentityRoute(
-                () -> EvidenceStore.identity(store.parts().cluster().self()));
+                () -> ReachabilityReportStore.identity(store.parts().cluster().self()));
     }
 
     /** Returns whether a check from this address counts as evidence from outside. */
@@ -47,7 +47,7 @@ public final class ProbeReportRoute implements JsonRoute {
 
     @Override
     public boolean serves(String path) {
-        return path.equals(ReportSender.PATH) || path.equals(BROWSER_PATH);
+        return path.equals(ExternalProbeReportSender.PATH) || path.equals(BROWSER_PATH);
     }
 
     @Override
@@ -56,7 +56,7 @@ public final class ProbeReportRoute implements JsonRoute {
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         if (!request.method().equals("POST")) {
             return HttpRoute.now(JsonResponses.wrongMethod(request.method(), "POST"));
         }
@@ -66,21 +66,21 @@ public final class ProbeReportRoute implements JsonRoute {
                 ? administrators.authorize(
                         request,
                         ConsoleCommand.Permission.CHANGE,
-                        caller -> HttpRoute.now(accept(request, ReceivedReport.Reporter.BROWSER)))
-                : HttpRoute.now(accept(request, ReceivedReport.Reporter.PROBE));
+                        caller -> HttpRoute.now(accept(request, ReceivedProbeReport.Reporter.BROWSER)))
+                : HttpRoute.now(accept(request, ReceivedProbeReport.Reporter.PROBE));
     }
 
-    private HttpAnswer accept(HttpRequest request, ReceivedReport.Reporter reporter) {
+    private HttpRouteResponse accept(HttpRequest request, ReceivedProbeReport.Reporter reporter) {
         try {
             Map<String, List<String>> fields = RequestBodyParser.of(request);
             OutsideReport report;
-            if (reporter == ReceivedReport.Reporter.BROWSER) {
-                report = BrowserReportParser.parse(
+            if (reporter == ReceivedProbeReport.Reporter.BROWSER) {
+                report = BrowserTurnTestResultParser.parse(
                         fields,
                         store.parts().relays().get(),
                         store.parts().clock().get());
-            } else if (store.isValidToken(BrowserReportParser.field(fields, "token"))) {
-                report = OutsideReport.decode(BrowserReportParser.field(fields, "report"));
+            } else if (store.isValidToken(BrowserTurnTestResultParser.field(fields, "token"))) {
+                report = OutsideReport.decode(BrowserTurnTestResultParser.field(fields, "report"));
             } else {
                 return JsonResponses.error(
                         HttpResponseStatus.FORBIDDEN,

@@ -15,32 +15,32 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.net.SubjectAltNames;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.DiagnosticFinding.Layer;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.console.Request;
-import org.trestle.node.diagnostics.outside.InsideNetworks;
+import org.trestle.node.console.Subsystem;
+import org.trestle.node.diagnostics.outside.InternalNetworkRanges;
 import org.trestle.node.diagnostics.outside.OutsideProbeCommand;
 import org.trestle.node.diagnostics.outside.OutsideReport;
-import org.trestle.node.diagnostics.outside.ProbeTicket;
+import org.trestle.node.diagnostics.outside.ProbeTargetsAndCredentials;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.turn.ClusterRelays.KnownRelay;
-import org.trestle.node.turn.RelayAnnouncement;
+import org.trestle.node.turn.AdvertisedRelayStatus;
+import org.trestle.node.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.turn.probe.ProbeLogin;
-import org.trestle.xmpp.feature.ExternalServices;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 
 /**
  * The commands for testing whether the cluster is reachable from outside the firewall, and the {@code xmpp doctor}
  * findings about the results.
  */
-public final class ReachabilityCommands implements Capability {
+public final class ReachabilityCommands implements Subsystem {
     private static final int TOKEN_BYTES = 18;
 
     /**
@@ -49,18 +49,18 @@ public final class ReachabilityCommands implements Capability {
      */
     private static final Duration HOST_WARNING_LIFETIME = Duration.ofMinutes(10);
 
-    private static final OutputFields<ProbeTicket> TICKET = OutputFields.<ProbeTicket>of()
+    private static final OutputFields<ProbeTargetsAndCredentials> TICKET = OutputFields.<ProbeTargetsAndCredentials>of()
             .with("command", OutputSchema.TEXT, ReachabilityCommands::commandLine)
-            .with("expires", OutputSchema.TEXT, ProbeTicket::expires)
+            .with("expires", OutputSchema.TEXT, ProbeTargetsAndCredentials::expires)
             .withText(ticket -> "Run this on a machine outside the firewall before " + ticket.expires()
                     + ". It needs Trestle's programs, but no node.\n" + commandLine(ticket) + "\n");
 
-    private static final OutputFields<List<Finding>> EVIDENCE = OutputFields.<List<Finding>>of()
-            .with("checks", OutputSchema.list(Finding.FIELDS), findings -> findings)
-            .withText(findings -> findings.stream().map(Finding::text).collect(Collectors.joining()));
+    private static final OutputFields<List<DiagnosticFinding>> EVIDENCE = OutputFields.<List<DiagnosticFinding>>of()
+            .with("checks", OutputSchema.list(DiagnosticFinding.FIELDS), findings -> findings)
+            .withText(findings -> findings.stream().map(DiagnosticFinding::text).collect(Collectors.joining()));
 
-    private final EvidenceStore store;
-    private final EvidenceStore.Dependencies parts;
+    private final ReachabilityReportStore store;
+    private final ReachabilityReportStore.Dependencies parts;
     private final Dependencies dependencies;
 
     /**
@@ -72,12 +72,12 @@ public final class ReachabilityCommands implements Capability {
      * @param edges supplies the probe targets at the edge proxies, if there are any
      */
     public record Dependencies(
-            Function<Duration, ExternalServices.@Nullable Login> logins,
+            Function<Duration, ExtDiscoServiceProvider.@Nullable Login> logins,
             BooleanSupplier hasExternalRelays,
             EdgeProbeTargets edges,
             SecureRandom random) {}
 
-    public ReachabilityCommands(EvidenceStore store, Dependencies dependencies) {
+    public ReachabilityCommands(ReachabilityReportStore store, Dependencies dependencies) {
         this.store = store;
         this.parts = store.parts();
         this.dependencies = dependencies;
@@ -89,8 +89,8 @@ public final class ReachabilityCommands implements Capability {
     }
 
     @Override
-    public Set<DiagnosedFunction> diagnosedFunctions() {
-        return Set.of(DiagnosedFunction.LOGINS, DiagnosedFunction.MEDIA);
+    public Set<HealthCheckCategory> diagnosedFunctions() {
+        return Set.of(HealthCheckCategory.LOGINS, HealthCheckCategory.MEDIA);
     }
 
     @Override
@@ -121,40 +121,41 @@ public final class ReachabilityCommands implements Capability {
     }
 
     @Override
-    public List<Finding> findings() throws ConsoleException {
-        EvidenceStore.ClusterEvidence evidence = store.collect();
+    public List<DiagnosticFinding> findings() throws ConsoleException {
+        ReachabilityReportStore.ClusterEvidence evidence = store.collect();
         List<KnownRelay> relays = outsideRelays();
-        InsideNetworks inside = parts.config().inside();
+        InternalNetworkRanges inside = parts.config().inside();
         boolean isPublic = dependencies.edges().exist()
                 || !parts.joinNames().get().isEmpty()
                 || parts.publicName() != null
                 || relays.stream()
                         .anyMatch(known -> !inside.contains(known.relay().host()));
-        List<Finding> found = new ArrayList<>(LoginReachability.findings(
+        List<DiagnosticFinding> found = new ArrayList<>(LoginReachabilityCheck.findings(
                 evidence.nodes(), isPublic, parts.config().lifetime()));
-        found.addAll(MediaReachability.findings(
+        found.addAll(TurnReachabilityCheck.findings(
                 evidence.nodes(), relays, dependencies.hasExternalRelays().getAsBoolean(), parts.config()));
         evidence.nodes()
-                .forEach(node -> node.latest(TrafficObservation.Kind.JOIN_HOST, 0)
+                .forEach(node -> node.latest(ExternalTrafficObservation.Kind.JOIN_HOST, 0)
                         .filter(sighting -> sighting.age().compareTo(HOST_WARNING_LIFETIME) < 0)
                         .ifPresent(sighting -> found.add(unpublishedHost(node, sighting))));
-        found.addAll(MediaReachability.ofEdges(
+        found.addAll(TurnReachabilityCheck.ofEdges(
                 evidence.nodes(),
                 dependencies.edges().relays().stream()
-                        .map(ProbeTicket.RelayEndpoints::host)
+                        .map(ProbeTargetsAndCredentials.RelayEndpoints::host)
                         .collect(Collectors.toSet())));
         if (!evidence.silent().isEmpty()) {
-            found.add(Finding.silentNodes(evidence.silent()));
+            found.add(DiagnosticFinding.silentNodes(evidence.silent()));
         }
         return found;
     }
 
-    private Finding unpublishedHost(NodeEvidence node, TrafficObservation sighting) {
-        return new Finding(
+    private DiagnosticFinding unpublishedHost(NodeReachabilityObservations node, ExternalTrafficObservation sighting) {
+        return new DiagnosticFinding(
                 Layer.NAMES,
                 Set.of(),
                 "the Host header " + TerminalEscaper.quoted(sighting.detail(), 100) + " of a request for the join page "
-                        + "matches none of the published names " + JoinPageHostObserver.publishedNames(parts) + " (at "
+                        + "matches none of the published names " + UnexpectedHostHeaderDetector.publishedNames(parts)
+                        + " (at "
                         + node.name() + ", " + sighting.origin() + ")",
                 "make the proxy pass on the name that the browser used instead of an internal one, or publish the name: "
                         + "\"space policy set --url https://<name>\"");
@@ -170,7 +171,7 @@ public final class ReachabilityCommands implements Capability {
                 .toList();
     }
 
-    private ProbeTicket ticket() throws ConsoleException {
+    private ProbeTargetsAndCredentials ticket() throws ConsoleException {
         List<String> domains = parts.domains().get();
         if (domains.isEmpty()) {
             throw new ConsoleException(
@@ -180,18 +181,23 @@ public final class ReachabilityCommands implements Capability {
         dependencies.random().nextBytes(secret);
         String token = Base64.getUrlEncoder().encodeToString(secret);
         store.announceToken(token);
-        ExternalServices.Login login = dependencies.logins().apply(EvidenceStore.TICKET_LIFETIME);
-        List<ProbeTicket.RelayEndpoints> relays =
+        ExtDiscoServiceProvider.Login login = dependencies.logins().apply(ReachabilityReportStore.TICKET_LIFETIME);
+        List<ProbeTargetsAndCredentials.RelayEndpoints> relays =
                 new ArrayList<>(dependencies.edges().relays());
         outsideRelays().forEach(known -> relays.add(endpoints(known.relay(), login)));
-        return new ProbeTicket(
+        return new ProbeTargetsAndCredentials(
                 token,
-                parts.clock().get().plus(EvidenceStore.TICKET_LIFETIME).truncatedTo(ChronoUnit.SECONDS),
+                parts.clock()
+                        .get()
+                        .plus(ReachabilityReportStore.TICKET_LIFETIME)
+                        .truncatedTo(ChronoUnit.SECONDS),
                 publicDomains(domains),
                 Stream.concat(parts.joinNames().get().stream(), dependencies.edges().joinNames().stream())
                         .toList(),
                 parts.config().inside(),
-                store.collect().nodes().stream().map(NodeEvidence::endpoints).toList(),
+                store.collect().nodes().stream()
+                        .map(NodeReachabilityObservations::endpoints)
+                        .toList(),
                 relays);
     }
 
@@ -216,9 +222,9 @@ public final class ReachabilityCommands implements Capability {
                 .toList();
     }
 
-    private static ProbeTicket.RelayEndpoints endpoints(
-            RelayAnnouncement relay, ExternalServices.@Nullable Login login) {
-        return new ProbeTicket.RelayEndpoints(
+    private static ProbeTargetsAndCredentials.RelayEndpoints endpoints(
+            AdvertisedRelayStatus relay, ExtDiscoServiceProvider.@Nullable Login login) {
+        return new ProbeTargetsAndCredentials.RelayEndpoints(
                 relay.host(),
                 relay.port(),
                 relay.hostForTls(),
@@ -229,14 +235,14 @@ public final class ReachabilityCommands implements Capability {
                 login == null ? null : new ProbeLogin(login.username(), login.password()));
     }
 
-    private static String commandLine(ProbeTicket ticket) {
+    private static String commandLine(ProbeTargetsAndCredentials ticket) {
         return "trestle probe outside " + ticket.encode();
     }
 
-    private Confirmation report(Request request) throws ConsoleException {
+    private Confirmation report(ConsoleRequest request) throws ConsoleException {
         OutsideReport report = OutsideReport.decode(String.join("", request.arguments()));
         Duration age = Duration.between(report.finished(), parts.clock().get());
-        store.accept(ReceivedReport.Reporter.PROBE, report, age.isNegative() ? Duration.ZERO : age);
+        store.accept(ReceivedProbeReport.Reporter.PROBE, report, age.isNegative() ? Duration.ZERO : age);
         return Confirmation.of(
                 "stored the results of " + report.checks().size() + " checks; \"xmpp doctor\" uses them");
     }

@@ -3,7 +3,7 @@ package org.trestle.node.diagnostics.reachability;
 import java.time.Duration;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.Options;
-import org.trestle.node.diagnostics.outside.InsideNetworks;
+import org.trestle.node.diagnostics.outside.InternalNetworkRanges;
 import org.trestle.turn.policy.IpNetwork;
 
 /**
@@ -11,12 +11,12 @@ import org.trestle.turn.policy.IpNetwork;
  *
  * @param lifetime how long traffic and reports count as evidence
  */
-public record ReachabilityConfig(InsideNetworks inside, Duration lifetime) {
+public record ReachabilityConfig(InternalNetworkRanges inside, Duration lifetime) {
     private static final String NETWORKS = "a list of networks, such as [\"10.1.0.0/16\"]";
 
     public static ReachabilityConfig read(Options options) throws ConfigurationException {
         return new ReachabilityConfig(
-                new InsideNetworks(options.list("trestle.doctor.inside-networks", NETWORKS, IpNetwork::of)),
+                new InternalNetworkRanges(options.list("trestle.doctor.inside-networks", NETWORKS, IpNetwork::of)),
                 options.duration("trestle.doctor.evidence-lifetime", Duration.ofSeconds(1), Duration.ofDays(7)));
     }
 }

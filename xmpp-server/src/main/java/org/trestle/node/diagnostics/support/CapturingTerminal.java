@@ -3,8 +3,8 @@ package org.trestle.node.diagnostics.support;
 import java.io.IOException;
 import java.util.List;
 import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.Terminal;
 
 /** Runs a command and captures its output. */
@@ -19,7 +19,7 @@ final class CapturingTerminal implements Terminal {
     static String run(CommandDispatcher commands, String words) {
         CapturingTerminal listener = new CapturingTerminal();
         try {
-            commands.run(new Invocation("trestle", List.of(words.split(" "))), listener);
+            commands.run(new CommandLineInvocation("trestle", List.of(words.split(" "))), listener);
         } catch (IOException impossible) {
             listener.err("the command was aborted: " + impossible.getMessage() + "\n");
         }

@@ -7,12 +7,12 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.node.diagnostics.alarms.notify.NotificationConfig;
+import org.trestle.node.turn.ReplicatedTurnCredentialStore;
 import org.trestle.node.turn.TurnConfig;
-import org.trestle.node.turn.TurnTables;
 import org.trestle.node.turn.external.ExternalTurnServer;
 import org.trestle.node.turn.external.ExternalTurnServerStore;
-import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
+import org.trestle.turn.credentials.TurnRestSharedSecret;
 
 /**
  * Supplies all secrets that are stored in plaintext because they must be displayed or used in computations. User
@@ -23,7 +23,7 @@ import org.trestle.turn.credentials.StaticUser;
 public record KnownSecrets(
         CallBridges callBridges,
         LdapSettingsStore ldap,
-        TurnTables turn,
+        ReplicatedTurnCredentialStore turn,
         ExternalTurnServerStore others,
         TurnConfig config,
         NotificationConfig.@Nullable Webhook webhook,
@@ -36,9 +36,9 @@ public record KnownSecrets(
         secrets.addAll(ldap.secrets());
         callBridges.list().forEach(bridge -> secrets.add(bridge.secret().reveal()));
         turn.credentials().users().values().stream().map(StaticUser::password).forEach(secrets::add);
-        turn.credentials().keys().stream().map(SharedKey::secret).forEach(secrets::add);
+        turn.credentials().keys().stream().map(TurnRestSharedSecret::secret).forEach(secrets::add);
         config.users().stream().map(StaticUser::password).forEach(secrets::add);
-        config.keys().stream().map(SharedKey::secret).forEach(secrets::add);
+        config.keys().stream().map(TurnRestSharedSecret::secret).forEach(secrets::add);
         for (ExternalTurnServer relay : others.list()) {
             relay.values().forEach((field, value) -> {
                 if (field.isSecret()) {

@@ -16,12 +16,12 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.console.CommandFileResult;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.FileResult;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.console.Usage;
 import org.trestle.node.diagnostics.monitoring.ActivityMonitor;
 import org.trestle.node.sessions.ClusterQuery;
@@ -33,7 +33,7 @@ import org.trestle.node.shell.ConsoleException;
  * read-only command, so new commands are included automatically. Commands that show secrets are not read-only, and all
  * text also passes through {@link SecretRedactor}.
  */
-public final class SupportCommands implements Capability {
+public final class SupportCommands implements Subsystem {
     private static final String SUBJECT = "support";
     private static final String DOCTOR = "xmpp doctor";
     private static final String FORCE = "--force";
@@ -94,7 +94,7 @@ public final class SupportCommands implements Capability {
                 "support bundle",
                 "[<name>] [--force]",
                 "writes the diagnostics of all nodes to one file for support, without secrets",
-                FileResult.FIELDS,
+                CommandFileResult.FIELDS,
                 SupportCommands::bundle));
     }
 
@@ -125,7 +125,7 @@ public final class SupportCommands implements Capability {
         return words.replace(' ', '-') + ".txt";
     }
 
-    private FileResult bundle(Request request) throws ConsoleException, IOException {
+    private CommandFileResult bundle(ConsoleRequest request) throws ConsoleException, IOException {
         String given = request.argumentOrNull(0);
         String name =
                 given == null ? "support-" + TIME.format(dependencies.clock().instant()) : given;
@@ -154,14 +154,14 @@ public final class SupportCommands implements Capability {
                 new SecretRedactor(dependencies.secrets().get()));
         String place = file.finish();
         List<String> lines = new ArrayList<>();
-        lines.add(FileResult.name(place) + " covers "
+        lines.add(CommandFileResult.name(place) + " covers "
                 + String.join(", ", answers.rows().keySet()) + "; start with its index.txt");
         if (!answers.unresponsive().isEmpty()) {
             lines.add("it has no data from " + String.join(", ", answers.unresponsive()) + ", which did not respond");
         }
         lines.add("it contains no passwords, secrets or private keys, but it does contain addresses of "
                 + "users and hosts");
-        return new FileResult(lines, place);
+        return new CommandFileResult(lines, place);
     }
 
     private static String log(List<List<String>> rows) {

@@ -7,4 +7,4 @@ import java.util.List;
  *
  * @param unresponsive the nodes that did not answer, or whose release has no edge support
  */
-public record AllEdgesStatus(List<EdgeOverview> edges, List<String> unresponsive) {}
+public record AllEdgesStatus(List<EdgeStatusSnapshot> edges, List<String> unresponsive) {}

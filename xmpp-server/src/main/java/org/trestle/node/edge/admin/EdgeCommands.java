@@ -16,7 +16,7 @@ import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
-import org.trestle.edge.protocol.EdgeReport;
+import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.EnrollmentToken;
 import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.net.ServerIdentity;
@@ -26,19 +26,19 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.console.Request;
+import org.trestle.node.edge.EdgePublicHostname;
 import org.trestle.node.edge.EdgeRecord;
 import org.trestle.node.edge.EdgeStore;
-import org.trestle.node.edge.PublishedName;
-import org.trestle.node.edge.serve.PublishedCertificates;
+import org.trestle.node.edge.serve.PublicHostCertificateSelector;
 import org.trestle.node.pki.CertificateChain;
-import org.trestle.node.pki.IdentityLoader;
+import org.trestle.node.pki.TlsIdentityArgumentLoader;
 import org.trestle.node.settings.FederatedDomains;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.turn.RelayNameFinder;
+import org.trestle.node.turn.RelayTlsHostnameFinder;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** The {@code edge} commands, which enroll, drain and remove edges, publish names, and show their state. */
@@ -51,11 +51,11 @@ public final class EdgeCommands {
     public record Parts(
             Cluster cluster,
             EdgeStore store,
-            EdgeControl control,
-            PublishedCertificates certificates,
-            IdentityLoader identities,
+            EdgeAdminOperations control,
+            PublicHostCertificateSelector certificates,
+            TlsIdentityArgumentLoader identities,
             Supplier<List<String>> domains,
-            RelayNameFinder.Resolver resolver,
+            RelayTlsHostnameFinder.Resolver resolver,
             SecureRandom random,
             Supplier<Instant> clock) {}
 
@@ -116,7 +116,7 @@ public final class EdgeCommands {
                         EdgeCommands::remove));
     }
 
-    private Confirmation add(Request request) throws ConsoleException {
+    private Confirmation add(ConsoleRequest request) throws ConsoleException {
         String name = request.argument(0).toLowerCase(Locale.ROOT);
         if (!EdgeRecord.isValidName(name)) {
             throw new ConsoleException("\"" + request.argument(0)
@@ -221,7 +221,7 @@ public final class EdgeCommands {
         }
     }
 
-    private EdgeStatusView status(Request request) throws ConsoleException {
+    private EdgeStatusView status(ConsoleRequest request) throws ConsoleException {
         ReadBarrier.await(parts.cluster(), request);
         String only =
                 request.argumentOrNull(0) == null ? null : existing(request).name();
@@ -240,18 +240,18 @@ public final class EdgeCommands {
                 request.has(CheckResult.OPTION));
     }
 
-    private PublicDnsRecords dns(Request request) throws ConsoleException {
+    private PublicDnsRecords dns(ConsoleRequest request) throws ConsoleException {
         ReadBarrier.await(parts.cluster(), request);
         return PublicDnsRecords.of(
                 parts.control().survey().edges().stream()
-                        .map(EdgeOverview::link)
+                        .map(EdgeStatusSnapshot::link)
                         .toList(),
                 parts.store().published(),
                 parts.domains().get(),
                 FederatedDomains.of(parts.cluster().tables(), parts.domains().get()));
     }
 
-    private List<String> log(Request request) throws ConsoleException {
+    private List<String> log(ConsoleRequest request) throws ConsoleException {
         if (request.argumentOrNull(0) != null) {
             return parts.control().log(existing(request).name());
         }
@@ -266,20 +266,21 @@ public final class EdgeCommands {
         return lines;
     }
 
-    private Confirmation publish(Request request) throws ConsoleException, IOException {
+    private Confirmation publish(ConsoleRequest request) throws ConsoleException, IOException {
         String name = publicName(request.argument(0));
         if (request.arguments().size() == 2) {
             throw new ConsoleException(
                     "a key needs its certificate; usage: trestle edge publish <host-name> <key-file> <crt-file>");
         }
-        IdentityLoader.LoadedIdentity identity =
+        TlsIdentityArgumentLoader.LoadedIdentity identity =
                 request.arguments().size() > 2 ? parts.identities().find(request, 1, name) : null;
         String done = publish(request, name, identity);
         warnAboutSilentEdges(request);
         return Confirmation.of(done);
     }
 
-    private String publish(Request request, String name, IdentityLoader.@Nullable LoadedIdentity identity)
+    private String publish(
+            ConsoleRequest request, String name, TlsIdentityArgumentLoader.@Nullable LoadedIdentity identity)
             throws ConsoleException {
         boolean known = parts.store().names().contains(name);
         if (known && identity == null) {
@@ -295,9 +296,9 @@ public final class EdgeCommands {
                 parts.store()
                         .publish(
                                 identity == null
-                                        ? PublishedName.withGeneratedCertificate(
+                                        ? EdgePublicHostname.withGeneratedCertificate(
                                                 name, parts.clock().get(), parts.random())
-                                        : PublishedName.of(name, identity.identity())));
+                                        : EdgePublicHostname.of(name, identity.identity())));
         parts.certificates().reload();
         ServerIdentity presented = parts.certificates().byName().get(name);
         if (presented != null && CertificateChain.isRoot(presented.certificate())) {
@@ -307,7 +308,7 @@ public final class EdgeCommands {
         return name + (known ? " now uses this certificate" : " is published");
     }
 
-    private Confirmation unpublish(Request request) throws ConsoleException {
+    private Confirmation unpublish(ConsoleRequest request) throws ConsoleException {
         String name = publicName(request.argument(0));
         if (!parts.store().names().contains(name)) {
             throw new ConsoleException(
@@ -323,8 +324,8 @@ public final class EdgeCommands {
      * Waits until the connected edge proxies have applied the latest change, and prints a warning for each edge that
      * has not confirmed it.
      */
-    private void warnAboutSilentEdges(Request request) throws ConsoleException {
-        for (EdgeOverview edge : parts.control().survey().edges()) {
+    private void warnAboutSilentEdges(ConsoleRequest request) throws ConsoleException {
+        for (EdgeStatusSnapshot edge : parts.control().survey().edges()) {
             if (edge.report() == null) {
                 request.progress("the edge " + edge.edge().name()
                         + " has not confirmed the change; it gets it as soon as a node is connected to it");
@@ -332,15 +333,15 @@ public final class EdgeCommands {
         }
     }
 
-    private Confirmation drain(Request request, boolean draining) throws ConsoleException {
+    private Confirmation drain(ConsoleRequest request, boolean draining) throws ConsoleException {
         String name = existing(request).name();
         Await.appliedEverywhere(parts.cluster(), parts.store().drain(name, draining));
-        List<EdgeOverview> edges = parts.control().survey().edges();
-        EdgeOverview edge = edges.stream()
+        List<EdgeStatusSnapshot> edges = parts.control().survey().edges();
+        EdgeStatusSnapshot edge = edges.stream()
                 .filter(each -> each.edge().name().equals(name))
                 .findFirst()
                 .orElse(null);
-        EdgeReport report = edge == null ? null : edge.report();
+        EdgeStatusReport report = edge == null ? null : edge.report();
         if (edge == null || report == null) {
             return Confirmation.of("the edge " + name + " will " + (draining ? "refuse" : "accept")
                     + " new clients when it is connected again");
@@ -348,7 +349,7 @@ public final class EdgeCommands {
         if (!draining) {
             return Confirmation.of("the edge " + name + " accepts clients again");
         }
-        if (edges.stream().noneMatch(EdgeOverview::isServing)) {
+        if (edges.stream().noneMatch(EdgeStatusSnapshot::isServing)) {
             request.progress(
                     "no other edge is serving, so outside clients cannot connect until you run \"trestle edge undrain "
                             + name + "\"");
@@ -358,7 +359,7 @@ public final class EdgeCommands {
                 + EdgeStatusView.count(report.relay().totalAllocations(), "allocation"));
     }
 
-    private Confirmation remove(Request request) throws ConsoleException {
+    private Confirmation remove(ConsoleRequest request) throws ConsoleException {
         String name = existing(request).name();
         Await.appliedEverywhere(parts.cluster(), parts.store().remove(name));
         // The result is unused; the call waits until this node has closed its link to the removed edge.
@@ -367,7 +368,7 @@ public final class EdgeCommands {
                 + " is removed; the nodes close its connections and issue no more credentials for its relay");
     }
 
-    private EdgeRecord existing(Request request) throws ConsoleException {
+    private EdgeRecord existing(ConsoleRequest request) throws ConsoleException {
         EdgeRecord edge = parts.store().edge(request.argument(0).toLowerCase(Locale.ROOT));
         if (edge == null) {
             throw new ConsoleException(

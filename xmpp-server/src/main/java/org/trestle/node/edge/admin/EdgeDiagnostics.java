@@ -22,14 +22,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
-import org.trestle.edge.protocol.EdgeReport;
+import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.edge.EdgeStore;
-import org.trestle.node.edge.serve.PublishedCertificates;
+import org.trestle.node.edge.serve.PublicHostCertificateSelector;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.turn.RelayNameFinder;
+import org.trestle.node.turn.RelayTlsHostnameFinder;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.probe.AllocationProbe;
 
@@ -71,12 +71,12 @@ public final class EdgeDiagnostics implements AutoCloseable {
      * @param innerNames supplies the nodes' internal host names, which other nodes and call bridges use
      */
     public record Parts(
-            EdgeControl control,
-            PublishedCertificates certificates,
+            EdgeAdminOperations control,
+            PublicHostCertificateSelector certificates,
             Supplier<CredentialSnapshot> credentials,
             Supplier<List<String>> innerNames,
             Supplier<List<String>> domains,
-            RelayNameFinder.Resolver resolver,
+            RelayTlsHostnameFinder.Resolver resolver,
             Supplier<Instant> clock) {}
 
     public EdgeDiagnostics(Parts parts) {
@@ -84,18 +84,18 @@ public final class EdgeDiagnostics implements AutoCloseable {
         threads.allowCoreThreadTimeOut(true);
     }
 
-    static boolean isRecent(EdgeReport.Activity activity) {
+    static boolean isRecent(EdgeStatusReport.Activity activity) {
         return activity.ageMillis() < RECENT.toMillis();
     }
 
     /** Checks the edge proxies and returns the findings. Blocks for a few seconds at most. */
-    List<Finding> findings() throws ConsoleException {
+    List<DiagnosticFinding> findings() throws ConsoleException {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
-        List<EdgeOverview> edges = parts.control().survey().edges();
+        List<EdgeStatusSnapshot> edges = parts.control().survey().edges();
         if (edges.isEmpty()) {
             return List.of();
         }
-        List<EdgeOverview> serving = edges.stream()
+        List<EdgeStatusSnapshot> serving = edges.stream()
                 .filter(edge -> edge.isServing() && edge.link().relaying())
                 .toList();
         Map<String, CompletableFuture<AllocationProbe.Result>> probes = new HashMap<>();
@@ -107,8 +107,8 @@ public final class EdgeDiagnostics implements AutoCloseable {
         Map<String, List<InetAddress>> resolved =
                 resolve(edges, Stream.concat(innerNames.stream(), published.keySet().stream()), deadline);
 
-        List<Finding> found = new ArrayList<>(TunnelFindings.of(edges));
-        found.addAll(new PublishedNameFindings(
+        List<DiagnosticFinding> found = new ArrayList<>(EdgeTunnelDiagnostics.of(edges));
+        found.addAll(new PublicHostnameDiagnostics(
                         edges,
                         published,
                         innerNames,
@@ -116,11 +116,11 @@ public final class EdgeDiagnostics implements AutoCloseable {
                         resolved,
                         parts.clock().get())
                 .all());
-        for (EdgeOverview edge : edges) {
+        for (EdgeStatusSnapshot edge : edges) {
             AdvertisedEdgeConfig profile = edge.link().profile();
-            EdgeReport report = edge.report();
+            EdgeStatusReport report = edge.report();
             if (profile != null && report != null && edge.isServing()) {
-                found.addAll(RelayFindings.of(
+                found.addAll(EdgeTurnRelayDiagnostics.of(
                         edge,
                         profile,
                         report,
@@ -131,9 +131,10 @@ public final class EdgeDiagnostics implements AutoCloseable {
         return found;
     }
 
-    private Map<String, List<InetAddress>> resolve(List<EdgeOverview> edges, Stream<String> ownNames, long deadline) {
+    private Map<String, List<InetAddress>> resolve(
+            List<EdgeStatusSnapshot> edges, Stream<String> ownNames, long deadline) {
         Set<String> names = ownNames.collect(Collectors.toCollection(LinkedHashSet::new));
-        for (EdgeOverview edge : edges) {
+        for (EdgeStatusSnapshot edge : edges) {
             AdvertisedEdgeConfig profile = edge.link().profile();
             if (profile != null && !profile.turnName().isEmpty()) {
                 names.add(profile.turnName());

@@ -10,17 +10,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
-import org.trestle.edge.protocol.EdgeReport;
-import org.trestle.edge.protocol.EdgeReport.Activity;
-import org.trestle.edge.protocol.EdgeReport.RelayRefusals;
-import org.trestle.edge.protocol.EdgeReport.RelayState;
+import org.trestle.edge.protocol.EdgeStatusReport;
+import org.trestle.edge.protocol.EdgeStatusReport.Activity;
+import org.trestle.edge.protocol.EdgeStatusReport.RelayRefusals;
+import org.trestle.edge.protocol.EdgeStatusReport.RelayState;
 import org.trestle.edge.protocol.PublicPort;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.DurationText;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.edge.admin.EdgeOverview.Tunnel;
+import org.trestle.node.edge.admin.EdgeStatusSnapshot.Tunnel;
 import org.trestle.node.pki.CertificateChain;
 import org.trestle.turn.journal.TerminalEscaper;
 
@@ -89,19 +89,19 @@ record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
                             .map(RelayRefusals::activity)
                             .toList());
 
-    private static final OutputFields<EdgeReport> REPORT = OutputFields.<EdgeReport>of()
-            .with("ports", OutputSchema.list(ACTIVITY), EdgeReport::arrivals)
-            .with("unpublishedNames", OutputSchema.list(ACTIVITY), EdgeReport::unpublished)
-            .with("tunnelRefusals", OutputSchema.list(ACTIVITY), EdgeReport::tunnelRefusals)
-            .with("counters", OutputSchema.map(OutputSchema.NUMBER), EdgeReport::counters);
+    private static final OutputFields<EdgeStatusReport> REPORT = OutputFields.<EdgeStatusReport>of()
+            .with("ports", OutputSchema.list(ACTIVITY), EdgeStatusReport::arrivals)
+            .with("unpublishedNames", OutputSchema.list(ACTIVITY), EdgeStatusReport::unpublished)
+            .with("tunnelRefusals", OutputSchema.list(ACTIVITY), EdgeStatusReport::tunnelRefusals)
+            .with("counters", OutputSchema.map(OutputSchema.NUMBER), EdgeStatusReport::counters);
 
-    private static final OutputFields<EdgeOverview> EDGE = OutputFields.<EdgeOverview>of()
+    private static final OutputFields<EdgeStatusSnapshot> EDGE = OutputFields.<EdgeStatusSnapshot>of()
             .with("name", OutputSchema.TEXT, edge -> edge.edge().name())
             .with("address", OutputSchema.TEXT, edge -> edge.edge().endpoint())
             .with("state", OutputSchema.TEXT, edge -> edge.state().label())
             .with("draining", OutputSchema.FLAG, edge -> edge.edge().draining())
-            .with("clients", OutputSchema.NUMBER, EdgeOverview::clients)
-            .with("tunnels", OutputSchema.list(TUNNEL), EdgeOverview::tunnels)
+            .with("clients", OutputSchema.NUMBER, EdgeStatusSnapshot::clients)
+            .with("tunnels", OutputSchema.list(TUNNEL), EdgeStatusSnapshot::tunnels)
             .optional("publicAddress", OutputSchema.TEXT, edge -> ofProfile(edge, AdvertisedEdgeConfig::publicHost))
             .optional(
                     "turnName",
@@ -112,7 +112,7 @@ record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
                     "relay",
                     RELAY,
                     edge -> edge.report() == null ? null : edge.report().relay())
-            .optional("activity", REPORT, EdgeOverview::report);
+            .optional("activity", REPORT, EdgeStatusSnapshot::report);
 
     static final OutputFields<EdgeStatusView> FIELDS = OutputFields.<EdgeStatusView>of()
             .with("edges", OutputSchema.list(EDGE), view -> view.survey().edges())
@@ -125,14 +125,15 @@ record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
             .exit(view -> view.check() && !view.allUp() ? CheckResult.EXIT_NOT_SERVING : 0);
 
     private static @Nullable String ofProfile(
-            EdgeOverview edge, OutputFields.Getter<AdvertisedEdgeConfig, String> getter) {
+            EdgeStatusSnapshot edge, OutputFields.Getter<AdvertisedEdgeConfig, String> getter) {
         AdvertisedEdgeConfig profile = edge.link().profile();
         return profile == null ? null : getter.of(profile);
     }
 
     private boolean allUp() {
         return !survey.edges().isEmpty()
-                && survey.edges().stream().allMatch(edge -> edge.state() == EdgeOverview.State.UP && edge.isServing());
+                && survey.edges().stream()
+                        .allMatch(edge -> edge.state() == EdgeStatusSnapshot.State.UP && edge.isServing());
     }
 
     private String text() {
@@ -162,14 +163,14 @@ record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
         return lines.stream().map(line -> TerminalEscaper.of(line) + "\n").collect(Collectors.joining());
     }
 
-    private static void describe(EdgeOverview edge, List<String> lines) {
+    private static void describe(EdgeStatusSnapshot edge, List<String> lines) {
         lines.add(line("Edge", edge.edge().name() + " at " + edge.edge().endpoint()));
         lines.add(line("State", edge.state().label() + ", " + count(edge.clients(), "client")));
         for (Tunnel tunnel : edge.tunnels()) {
             lines.add(line("Tunnel", tunnel.node() + ": " + describe(tunnel)));
         }
         AdvertisedEdgeConfig profile = edge.link().profile();
-        EdgeReport report = edge.report();
+        EdgeStatusReport report = edge.report();
         if (profile != null) {
             lines.add(line(
                     "Public",

@@ -11,7 +11,7 @@ import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.edge.PublishedName;
+import org.trestle.node.edge.EdgePublicHostname;
 import org.trestle.node.edge.link.LinkState;
 
 /**
@@ -33,13 +33,13 @@ record PublicDnsRecords(List<String> records, List<String> silent) {
      * @param federated the domains that other XMPP servers look up
      */
     static PublicDnsRecords of(
-            List<LinkState> links, List<PublishedName> published, List<String> domains, List<String> federated) {
+            List<LinkState> links, List<EdgePublicHostname> published, List<String> domains, List<String> federated) {
         List<AdvertisedEdgeConfig> edges = links.stream()
                 .flatMap(link -> Stream.ofNullable(link.profile()))
                 .toList();
         List<String> names = published.stream()
                 .filter(name -> !name.isAddress())
-                .map(PublishedName::name)
+                .map(EdgePublicHostname::name)
                 .toList();
         Set<String> records = new LinkedHashSet<>();
         names.forEach(name -> edges.forEach(edge -> records.add(address(name, edge))));

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.EdgePolicy;
-import org.trestle.edge.protocol.EdgeReport;
+import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.node.edge.EdgeCredentials;
 import org.trestle.node.edge.EdgeRecord;
@@ -60,7 +60,7 @@ final class EdgeLink {
     private final Dependencies node;
     private final String instance = UUID.randomUUID().toString();
     private final DataConnections data;
-    private final Deque<CompletableFuture<EdgeReport>> statusRequests = new ArrayDeque<>();
+    private final Deque<CompletableFuture<EdgeStatusReport>> statusRequests = new ArrayDeque<>();
 
     private final Map<TunnelTicket, CompletableFuture<Void>> connectRequests = new HashMap<>();
     private EdgeRecord edge;
@@ -360,7 +360,7 @@ final class EdgeLink {
      * Asks the edge proxy for its status report. Any changed settings are sent first, so the arrival of the report
      * confirms that the edge has applied them.
      */
-    void requestReport(boolean withLog, CompletableFuture<EdgeReport> report) {
+    void requestReport(boolean withLog, CompletableFuture<EdgeStatusReport> report) {
         synchronize();
         if (!welcomed || statusRequests.size() >= MAX_STATUS_REQUESTS) {
             report.completeExceptionally(new ClosedChannelException());

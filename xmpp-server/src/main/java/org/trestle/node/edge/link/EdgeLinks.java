@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.ControlMessage;
-import org.trestle.edge.protocol.EdgeReport;
+import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.node.edge.EdgeRecord;
@@ -50,7 +50,7 @@ public final class EdgeLinks implements AutoCloseable {
     private final Map<String, EdgeLink> links = new ConcurrentSkipListMap<>();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile @Nullable TunnelledClients clients;
-    private volatile Subscription changes = () -> {};
+    private volatile ListenerRegistration changes = () -> {};
 
     /**
      * The dependencies of the links.
@@ -125,7 +125,7 @@ public final class EdgeLinks implements AutoCloseable {
     }
 
     /** Calls {@code changed}, which must not block, when a link has come up or gone down, or an edge has changed. */
-    public Subscription onChange(Runnable changed) {
+    public ListenerRegistration onChange(Runnable changed) {
         listeners.add(changed);
         return () -> listeners.remove(changed);
     }
@@ -158,7 +158,7 @@ public final class EdgeLinks implements AutoCloseable {
             }
         };
         return reconciled().thenCompose(current -> {
-            Subscription subscription = onChange(check);
+            ListenerRegistration subscription = onChange(check);
             check.run();
             return up.orTimeout(ENROLLMENT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .whenComplete((done, late) -> subscription.close());
@@ -166,8 +166,8 @@ public final class EdgeLinks implements AutoCloseable {
     }
 
     /** Asks an edge for its report. The stage fails if the link is down. */
-    public CompletionStage<EdgeReport> report(String name, boolean withLog) {
-        CompletableFuture<EdgeReport> report = new CompletableFuture<>();
+    public CompletionStage<EdgeStatusReport> report(String name, boolean withLog) {
+        CompletableFuture<EdgeStatusReport> report = new CompletableFuture<>();
         loop.execute(() -> {
             reconcile();
             EdgeLink link = links.get(name);

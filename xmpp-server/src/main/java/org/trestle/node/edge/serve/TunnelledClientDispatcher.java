@@ -7,12 +7,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.trestle.edge.protocol.PublicPort;
-import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.net.port.DetectionLimits;
-import org.trestle.net.port.PortService;
+import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
+import org.trestle.net.port.SharedPortProtocol;
 import org.trestle.node.edge.link.TunnelledClients;
 
 /**
@@ -34,16 +34,19 @@ public final class TunnelledClientDispatcher implements TunnelledClients, AutoCl
      * @param servers the service for other XMPP servers
      */
     public record Services(
-            PortService xmpp,
-            PortService https,
-            PortService http,
-            PortService acme,
-            PortService socks,
-            PortService servers) {}
+            SharedPortProtocol xmpp,
+            SharedPortProtocol https,
+            SharedPortProtocol http,
+            SharedPortProtocol acme,
+            SharedPortProtocol socks,
+            SharedPortProtocol servers) {}
 
     /** @param accepting whether this node accepts new clients */
     public TunnelledClientDispatcher(
-            Services services, BooleanSupplier accepting, DetectionLimits limits, BufferBudgets buffers) {
+            Services services,
+            BooleanSupplier accepting,
+            ProtocolDetectionLimits limits,
+            ConnectionResourceBudgets buffers) {
         this.accepting = accepting;
         Map.of(
                         PublicPort.HTTPS,

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.trestle.auth.scram.ScramKey;
-import org.trestle.node.migration.source.ImportElements;
 import org.trestle.node.migration.source.ImportSink;
 import org.trestle.node.migration.source.ImportSource;
+import org.trestle.node.migration.source.ImportXmlElements;
 import org.trestle.node.migration.source.InputFiles;
+import org.trestle.node.migration.source.LuaOrErlangValue;
 import org.trestle.node.migration.source.ScramCredentials;
-import org.trestle.node.migration.source.Term;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -45,7 +45,7 @@ public final class EjabberdSqlSource implements ImportSource {
         return "the SQL tables of ejabberd";
     }
 
-    private BareJid account(Term row) {
+    private BareJid account(LuaOrErlangValue row) {
         return BareJid.of(
                 row.get("username").text() + "@" + row.get("server_host").textOr(domain));
     }
@@ -62,7 +62,7 @@ public final class EjabberdSqlSource implements ImportSource {
                         ErlangReader.parse(row.get("opts").text()))));
     }
 
-    private void credentials(ImportSink sink, Term row) throws ConsoleException {
+    private void credentials(ImportSink sink, LuaOrErlangValue row) throws ConsoleException {
         String password = row.get("password").text();
         String serverKey = row.get("serverkey").textOr("");
         List<ScramKey> keys = new ArrayList<>();
@@ -88,7 +88,7 @@ public final class EjabberdSqlSource implements ImportSource {
                 sink,
                 row -> sink.contact(
                         account(row),
-                        ImportElements.rosterItem(
+                        ImportXmlElements.rosterItem(
                                 row.get("jid").text(),
                                 "",
                                 null,
@@ -101,14 +101,14 @@ public final class EjabberdSqlSource implements ImportSource {
         tables.read("spool", sink, row -> {
             Element message = xml(row, "xml");
             sink.offlineMessage(
-                    account(row), Objects.requireNonNullElse(ImportElements.delay(message), Instant.EPOCH), message);
+                    account(row), Objects.requireNonNullElse(ImportXmlElements.delay(message), Instant.EPOCH), message);
         });
         tables.read(
                 "archive_prefs",
                 sink,
                 row -> sink.archivePreferences(
                         account(row),
-                        ImportElements.archivePreferences(
+                        ImportXmlElements.archivePreferences(
                                 row.get("def").text(),
                                 EjabberdTerms.addresses(
                                         ErlangReader.parse(row.get("always").text())),
@@ -118,7 +118,7 @@ public final class EjabberdSqlSource implements ImportSource {
         tables.unread().forEach(file -> sink.skipped("the file " + file, "this kind of data is not imported"));
     }
 
-    private static Element xml(Term row, String column) {
+    private static Element xml(LuaOrErlangValue row, String column) {
         String text = row.get(column).text();
         if (!text.stripLeading().startsWith("<")) {
             throw new IllegalArgumentException("the XML is compressed (ejabberd's option compress_xml) or damaged");
@@ -126,9 +126,9 @@ public final class EjabberdSqlSource implements ImportSource {
         return Element.parse(text);
     }
 
-    private void contact(ImportSink sink, Term row) throws ConsoleException {
-        Term ask = row.get("ask");
-        Element item = ImportElements.rosterItem(
+    private void contact(ImportSink sink, LuaOrErlangValue row) throws ConsoleException {
+        LuaOrErlangValue ask = row.get("ask");
+        Element item = ImportXmlElements.rosterItem(
                 row.get("jid").text(),
                 row.get("nick").textOr(""),
                 SUBSCRIPTIONS.getOrDefault(row.get("subscription").text(), "none"),
@@ -159,7 +159,7 @@ public final class EjabberdSqlSource implements ImportSource {
             boolean matchesAll =
                     row.get("match_all").is("1") || row.get("match_all").is("true");
             if (owner == null || !row.get("t").is("j") || !row.get("action").is("d") || !matchesAll) {
-                throw new IllegalArgumentException(ImportElements.UNSUPPORTED_PRIVACY_RULE);
+                throw new IllegalArgumentException(ImportXmlElements.UNSUPPORTED_PRIVACY_RULE);
             }
             sink.blocked(owner, Jid.of(row.get("value").text()));
         });
@@ -201,7 +201,7 @@ public final class EjabberdSqlSource implements ImportSource {
      * Imports one row of ejabberd's archive table. The timestamp in microseconds also serves as the message's ID. For a
      * room's message, the username column holds the room's JID.
      */
-    private void archivedMessage(ImportSink sink, Term row) throws ConsoleException {
+    private void archivedMessage(ImportSink sink, LuaOrErlangValue row) throws ConsoleException {
         String id = row.get("timestamp").text();
         Instant time = Instant.EPOCH.plus(Long.parseLong(id), ChronoUnit.MICROS);
         if (row.get("kind").is("groupchat")) {

@@ -5,13 +5,13 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.trestle.node.migration.source.ImportElements;
 import org.trestle.node.migration.source.ImportSink;
+import org.trestle.node.migration.source.ImportXmlElements;
 import org.trestle.node.migration.source.ImportedRoom;
-import org.trestle.node.migration.source.Term;
+import org.trestle.node.migration.source.LuaOrErlangValue;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.muc.model.RoomConfig;
-import org.trestle.xmpp.feature.muc.model.RoomPrivacy;
+import org.trestle.xmpp.feature.muc.model.RoomPrivacySettings;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Attribute;
 import org.trestle.xmpp.xml.Element;
@@ -26,53 +26,53 @@ final class EjabberdTerms {
      * Converts an Erlang tuple {@code {User, Server}} or {@code {User, Server, Resource}} to a JID string. Empty parts
      * are omitted.
      */
-    static String address(Term parts) {
+    static String address(LuaOrErlangValue parts) {
         String user = parts.get(0).text();
         String resource = parts.items().size() > 2 ? parts.get(2).text() : "";
         return (user.isEmpty() ? "" : user + "@") + parts.get(1).text() + (resource.isEmpty() ? "" : "/" + resource);
     }
 
-    static BareJid owner(Term parts) {
+    static BareJid owner(LuaOrErlangValue parts) {
         return BareJid.of(parts.get(0).text() + "@" + parts.get(1).text());
     }
 
-    static List<String> addresses(Term list) {
+    static List<String> addresses(LuaOrErlangValue list) {
         return list.items().stream().map(EjabberdTerms::address).toList();
     }
 
     /** Converts an Erlang timestamp, {@code {Megaseconds, Seconds, Microseconds}}, to an {@link Instant}. */
-    static Instant time(Term timestamp) {
+    static Instant time(LuaOrErlangValue timestamp) {
         return Instant.ofEpochSecond(
                 timestamp.get(0).number() * 1_000_000 + timestamp.get(1).number(),
                 timestamp.get(2).number() * 1000);
     }
 
-    /** Converts a list of {@code {Name, Value}}, so that {@link Term#get(String)} finds the values. */
-    static Term properties(Term list) {
-        Map<String, Term> fields = new LinkedHashMap<>();
+    /** Converts a list of {@code {Name, Value}}, so that {@link LuaOrErlangValue#get(String)} finds the values. */
+    static LuaOrErlangValue properties(LuaOrErlangValue list) {
+        Map<String, LuaOrErlangValue> fields = new LinkedHashMap<>();
         list.items().forEach(pair -> fields.put(pair.get(0).text(), pair.get(1)));
-        return new Term(null, List.of(), fields);
+        return new LuaOrErlangValue(null, List.of(), fields);
     }
 
     /**
      * Converts an Erlang tuple {@code {xmlel, Name, Attributes, Children}} to an XML element. {@code inherited} is the
      * namespace to use if the element declares none.
      */
-    static Element element(Term term, String inherited) {
+    static Element element(LuaOrErlangValue term, String inherited) {
         if (!term.get(0).is("xmlel")) {
             throw new IllegalArgumentException("the XML is stored in an unknown form");
         }
-        Term attributes = properties(term.get(2));
+        LuaOrErlangValue attributes = properties(term.get(2));
         List<Attribute> converted = new ArrayList<>();
         attributes.fields().forEach((name, value) -> {
-            Attribute attribute = ImportElements.attribute(name, value.text());
+            Attribute attribute = ImportXmlElements.attribute(name, value.text());
             if (attribute != null) {
                 converted.add(attribute);
             }
         });
         String namespace = attributes.get("xmlns").textOr(inherited);
         List<ElementContent> content = new ArrayList<>();
-        for (Term child : term.get(3).items()) {
+        for (LuaOrErlangValue child : term.get(3).items()) {
             content.add(child.get(0).is("xmlcdata") ? new Text(child.get(1).text()) : element(child, namespace));
         }
         String name = term.get(1).text();
@@ -90,10 +90,13 @@ final class EjabberdTerms {
      * Returns the values of a PEP node's option. Every option has a single value, except the list of allowed roster
      * groups.
      */
-    static List<String> optionValues(Term value) {
+    static List<String> optionValues(LuaOrErlangValue value) {
         return value.isScalar()
                 ? List.of(value.text())
-                : value.items().stream().filter(Term::isScalar).map(Term::text).toList();
+                : value.items().stream()
+                        .filter(LuaOrErlangValue::isScalar)
+                        .map(LuaOrErlangValue::text)
+                        .toList();
     }
 
     /**
@@ -113,12 +116,12 @@ final class EjabberdTerms {
         }
         if (pendingIn) {
             sink.subscriptionRequest(
-                    account, ImportElements.subscriptionRequest(ImportElements.required(item, "jid"), request));
+                    account, ImportXmlElements.subscriptionRequest(ImportXmlElements.required(item, "jid"), request));
         }
     }
 
-    static ImportedRoom room(BareJid address, Term optionList) {
-        Term options = properties(optionList);
+    static ImportedRoom room(BareJid address, LuaOrErlangValue optionList) {
+        LuaOrErlangValue options = properties(optionList);
         boolean membersOnly = options.get("members_only").flagOr(false);
         // Import a room as unmoderated if members_by_default is set, even if ejabberd marks it as moderated. That
         // option gives every occupant voice.
@@ -143,17 +146,17 @@ final class EjabberdTerms {
         String privateMessages = options.get("allowpm")
                 .textOr(options.get("allow_private_messages").flagOr(true) ? "anyone" : "none");
         List<String> broadcast = optionValues(options.get("presence_broadcast"));
-        RoomPrivacy privacy = new RoomPrivacy(
+        RoomPrivacySettings privacy = new RoomPrivacySettings(
                 privateMessages,
-                RoomPrivacy.ROLES.stream()
+                RoomPrivacySettings.ROLES.stream()
                         .filter(role -> broadcast.isEmpty() || broadcast.contains(role))
                         .toList(),
                 List.of());
         Map<String, String> affiliations = new LinkedHashMap<>();
-        for (Term entry : options.get("affiliations").items()) {
+        for (LuaOrErlangValue entry : options.get("affiliations").items()) {
             affiliations.put(address(entry.get(0)), first(entry.get(1)));
         }
-        Term subject = options.get("subject");
+        LuaOrErlangValue subject = options.get("subject");
         String vCard = options.get("vcard").textOr("");
         return new ImportedRoom(
                 address,
@@ -172,7 +175,7 @@ final class EjabberdTerms {
      * Returns the text of a term, or of its first element if it is a tuple. Some values are a plain text in one version
      * of ejabberd, and a tuple that starts with that text in another.
      */
-    private static String first(Term term) {
+    private static String first(LuaOrErlangValue term) {
         return term.items().isEmpty() ? term.textOr("") : term.get(0).text();
     }
 }

@@ -10,7 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.migration.source.ByteScanner;
-import org.trestle.node.migration.source.Term;
+import org.trestle.node.migration.source.LuaOrErlangValue;
 
 /** Parses Erlang terms as {@code io:format} prints them. Tuples and lists are not distinguished, nor are atoms, strings and binaries. */
 final class ErlangReader implements Closeable {
@@ -21,7 +21,7 @@ final class ErlangReader implements Closeable {
     }
 
     /** Parses a text that contains a single Erlang term, as found in some columns of ejabberd's SQL database. */
-    static Term parse(String text) {
+    static LuaOrErlangValue parse(String text) {
         try {
             return new ErlangReader(new ByteScanner(
                             "an Erlang term", new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8))))
@@ -33,7 +33,7 @@ final class ErlangReader implements Closeable {
 
     /** Returns the next term of a file in which each ends with a period, or null at the end of the file. */
     @Nullable
-    Term next() throws IOException {
+    LuaOrErlangValue next() throws IOException {
         in.startRecord();
         while (in.peekToken() == '%') {
             in.take(c -> c != '\n');
@@ -41,7 +41,7 @@ final class ErlangReader implements Closeable {
         if (in.peekToken() == ByteScanner.END) {
             return null;
         }
-        Term term = term(0);
+        LuaOrErlangValue term = term(0);
         in.expect('.');
         return term;
     }
@@ -50,7 +50,7 @@ final class ErlangReader implements Closeable {
         return in.line();
     }
 
-    private Term term(int depth) throws IOException {
+    private LuaOrErlangValue term(int depth) throws IOException {
         in.checkDepth(depth);
         if (in.accept('#')) {
             // Skip the # prefix, so that an Erlang map is read as a flat list of its keys and values.
@@ -61,7 +61,7 @@ final class ErlangReader implements Closeable {
             return sequence(in.next() == '{' ? '}' : ']', depth);
         }
         if (first == '"' || first == '\'') {
-            return Term.of(quoted());
+            return LuaOrErlangValue.of(quoted());
         }
         if (in.accept('<')) {
             return in.accept('<') ? binary() : processId();
@@ -70,28 +70,28 @@ final class ErlangReader implements Closeable {
         if (word.isEmpty()) {
             throw in.unexpected("a term");
         }
-        return Term.of(word);
+        return LuaOrErlangValue.of(word);
     }
 
-    private Term sequence(char end, int depth) throws IOException {
-        List<Term> items = new ArrayList<>();
+    private LuaOrErlangValue sequence(char end, int depth) throws IOException {
+        List<LuaOrErlangValue> items = new ArrayList<>();
         if (in.accept(end)) {
-            return Term.of(items);
+            return LuaOrErlangValue.of(items);
         }
         do {
             items.add(term(depth + 1));
         } while (in.accept(',') || in.accept('|') || (in.accept('=') && in.accept('>')));
         in.expect(end);
-        return Term.of(items);
+        return LuaOrErlangValue.of(items);
     }
 
-    private Term processId() throws IOException {
+    private LuaOrErlangValue processId() throws IOException {
         String id = in.take(c -> ByteScanner.isDigit(c) || c == '.');
         in.expect('>');
-        return Term.of(id);
+        return LuaOrErlangValue.of(id);
     }
 
-    private Term binary() throws IOException {
+    private LuaOrErlangValue binary() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         while (!in.accept('>')) {
             if (in.peekToken() == '"') {
@@ -108,7 +108,7 @@ final class ErlangReader implements Closeable {
             in.accept(',');
         }
         in.expect('>');
-        return Term.of(bytes.toByteArray());
+        return LuaOrErlangValue.of(bytes.toByteArray());
     }
 
     /**

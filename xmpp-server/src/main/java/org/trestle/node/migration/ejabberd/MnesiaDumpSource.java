@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Set;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.node.migration.source.ByteScanner;
-import org.trestle.node.migration.source.ImportElements;
 import org.trestle.node.migration.source.ImportSink;
 import org.trestle.node.migration.source.ImportSource;
+import org.trestle.node.migration.source.ImportXmlElements;
 import org.trestle.node.migration.source.InputFiles;
+import org.trestle.node.migration.source.LuaOrErlangValue;
 import org.trestle.node.migration.source.ScramCredentials;
-import org.trestle.node.migration.source.Term;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -42,7 +42,7 @@ public final class MnesiaDumpSource implements ImportSource {
             "last_activity");
 
     private interface RecordHandler {
-        void accept(String table, Term record) throws ConsoleException;
+        void accept(String table, LuaOrErlangValue record) throws ConsoleException;
     }
 
     private final InputFiles files;
@@ -61,7 +61,7 @@ public final class MnesiaDumpSource implements ImportSource {
 
     @Override
     public void readOwners(ImportSink sink) throws IOException, ConsoleException {
-        List<Term> members = new ArrayList<>();
+        List<LuaOrErlangValue> members = new ArrayList<>();
         read(sink, (table, record) -> {
             switch (table) {
                 case "passwd" -> account(sink, EjabberdTerms.owner(record.get(1)), record.get(2));
@@ -75,7 +75,7 @@ public final class MnesiaDumpSource implements ImportSource {
                 default -> {}
             }
         });
-        for (Term state : members) {
+        for (LuaOrErlangValue state : members) {
             sink.attempt(
                     () -> "a PEP affiliation",
                     () -> nodes.member(
@@ -87,7 +87,7 @@ public final class MnesiaDumpSource implements ImportSource {
         }
     }
 
-    private static void account(ImportSink sink, BareJid account, Term password) throws ConsoleException {
+    private static void account(ImportSink sink, BareJid account, LuaOrErlangValue password) throws ConsoleException {
         List<ScramKey> keys = new ArrayList<>();
         if (!password.isScalar()) {
             // Read the SCRAM iteration count from the last field. Its index varies, because later ejabberd versions
@@ -103,8 +103,8 @@ public final class MnesiaDumpSource implements ImportSource {
         sink.account(account, password.isScalar() ? password.text() : null, keys);
     }
 
-    private void node(Term record) {
-        Term host = record.get(1).get(0);
+    private void node(LuaOrErlangValue record) {
+        LuaOrErlangValue host = record.get(1).get(0);
         if (host.isScalar()) {
             throw new IllegalArgumentException("the nodes of a publish-subscribe service are not imported");
         }
@@ -139,7 +139,7 @@ public final class MnesiaDumpSource implements ImportSource {
                 case "archive_prefs" ->
                     sink.archivePreferences(
                             owner(record),
-                            ImportElements.archivePreferences(
+                            ImportXmlElements.archivePreferences(
                                     record.get(2).text(),
                                     EjabberdTerms.addresses(record.get(3)),
                                     EjabberdTerms.addresses(record.get(4))));
@@ -153,13 +153,13 @@ public final class MnesiaDumpSource implements ImportSource {
         });
     }
 
-    private static BareJid owner(Term record) {
+    private static BareJid owner(LuaOrErlangValue record) {
         return EjabberdTerms.owner(record.get(1));
     }
 
-    private static void contact(ImportSink sink, Term record) throws ConsoleException {
-        Term ask = record.get(6);
-        Element item = ImportElements.rosterItem(
+    private static void contact(ImportSink sink, LuaOrErlangValue record) throws ConsoleException {
+        LuaOrErlangValue ask = record.get(6);
+        Element item = ImportXmlElements.rosterItem(
                 EjabberdTerms.address(record.get(3)),
                 record.get(4).text(),
                 record.get(5).text(),
@@ -173,22 +173,22 @@ public final class MnesiaDumpSource implements ImportSource {
                 record.get(8).textOr(""));
     }
 
-    private static void privacyLists(ImportSink sink, Term record) throws ConsoleException {
-        for (Term list : record.get(3).items()) {
-            for (Term rule : list.get(1).items()) {
+    private static void privacyLists(ImportSink sink, LuaOrErlangValue record) throws ConsoleException {
+        for (LuaOrErlangValue list : record.get(3).items()) {
+            for (LuaOrErlangValue rule : list.get(1).items()) {
                 if (record.get(2).is(list.get(0).text())
                         && rule.get(1).is("jid")
                         && rule.get(3).is("deny")
                         && rule.get(5).is("true")) {
                     sink.blocked(owner(record), Jid.of(EjabberdTerms.address(rule.get(2))));
                 } else {
-                    sink.skipped("a privacy rule of " + owner(record), ImportElements.UNSUPPORTED_PRIVACY_RULE);
+                    sink.skipped("a privacy rule of " + owner(record), ImportXmlElements.UNSUPPORTED_PRIVACY_RULE);
                 }
             }
         }
     }
 
-    private static void archivedMessage(ImportSink sink, Term record) throws ConsoleException {
+    private static void archivedMessage(ImportSink sink, LuaOrErlangValue record) throws ConsoleException {
         String id = record.get(2).text();
         Instant time = EjabberdTerms.time(record.get(3));
         Element message = EjabberdTerms.element(record.get(6), Namespaces.CLIENT);
@@ -207,8 +207,8 @@ public final class MnesiaDumpSource implements ImportSource {
 
     private void read(ImportSink sink, RecordHandler handler) throws IOException, ConsoleException {
         try (ErlangReader reader = new ErlangReader(new ByteScanner(name, files.open(name)))) {
-            for (Term next = reader.next(); next != null; next = reader.next()) {
-                Term record = next;
+            for (LuaOrErlangValue next = reader.next(); next != null; next = reader.next()) {
+                LuaOrErlangValue record = next;
                 sink.attempt(
                         () -> name + ", line " + reader.line(),
                         () -> handler.accept(record.get(0).text(), record));

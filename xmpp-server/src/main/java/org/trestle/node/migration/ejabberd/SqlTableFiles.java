@@ -17,7 +17,7 @@ import java.util.TreeSet;
 import org.trestle.node.migration.source.DamagedInputException;
 import org.trestle.node.migration.source.ImportSink;
 import org.trestle.node.migration.source.InputFiles;
-import org.trestle.node.migration.source.Term;
+import org.trestle.node.migration.source.LuaOrErlangValue;
 import org.trestle.node.shell.ConsoleException;
 
 /** Reads tables from files named {@code TABLE.json}, which hold one JSON object per row, with or without an enclosing array. */
@@ -28,7 +28,7 @@ final class SqlTableFiles {
 
     /** Receives a row, whose columns are the named fields of the term. */
     interface RowHandler {
-        void accept(Term row) throws ConsoleException;
+        void accept(LuaOrErlangValue row) throws ConsoleException;
     }
 
     private final InputFiles files;
@@ -56,7 +56,7 @@ final class SqlTableFiles {
                 JsonParser json = JSON.createParser(in)) {
             for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
                 if (token == JsonToken.START_OBJECT) {
-                    Term row = row(json);
+                    LuaOrErlangValue row = row(json);
                     sink.attempt(
                             () -> name + ", line " + json.currentLocation().getLineNr(), () -> handler.accept(row));
                 } else if (token.isScalarValue()) {
@@ -69,15 +69,15 @@ final class SqlTableFiles {
         }
     }
 
-    private static Term row(JsonParser json) throws IOException {
-        Map<String, Term> columns = new HashMap<>();
+    private static LuaOrErlangValue row(JsonParser json) throws IOException {
+        Map<String, LuaOrErlangValue> columns = new HashMap<>();
         for (String column = json.nextFieldName(); column != null; column = json.nextFieldName()) {
             JsonToken value = json.nextToken();
             if (value.isScalarValue() && value != JsonToken.VALUE_NULL) {
-                columns.put(column, Term.of(json.getText()));
+                columns.put(column, LuaOrErlangValue.of(json.getText()));
             }
             json.skipChildren();
         }
-        return new Term(null, List.of(), columns);
+        return new LuaOrErlangValue(null, List.of(), columns);
     }
 }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.migration.source.ByteScanner;
-import org.trestle.node.migration.source.Term;
+import org.trestle.node.migration.source.LuaOrErlangValue;
 
 /** Parses the Lua literals that Prosody writes. A {@code .dat} file is {@code return VALUE;}, and a {@code .list} file repeats {@code item(VALUE);}. */
 final class LuaReader implements Closeable {
@@ -24,7 +24,7 @@ final class LuaReader implements Closeable {
 
     /** Returns the next value of the file, or null at its end. */
     @Nullable
-    Term next() throws IOException {
+    LuaOrErlangValue next() throws IOException {
         in.startRecord();
         if (in.peekToken() == ByteScanner.END) {
             return null;
@@ -34,7 +34,7 @@ final class LuaReader implements Closeable {
             throw in.damaged("a record must start with \"return\" or \"item\"");
         }
         boolean parenthesized = in.accept('(');
-        Term value = value(0);
+        LuaOrErlangValue value = value(0);
         if (parenthesized) {
             in.expect(')');
         }
@@ -46,7 +46,7 @@ final class LuaReader implements Closeable {
         return in.line();
     }
 
-    private Term value(int depth) throws IOException {
+    private LuaOrErlangValue value(int depth) throws IOException {
         in.checkDepth(depth);
         int first = in.peekToken();
         if (first == '{') {
@@ -59,27 +59,27 @@ final class LuaReader implements Closeable {
         if (word.isEmpty()) {
             throw in.unexpected("a value");
         }
-        return word.equals("nil") ? Term.EMPTY : Term.of(word);
+        return word.equals("nil") ? LuaOrErlangValue.EMPTY : LuaOrErlangValue.of(word);
     }
 
-    private Term table(int depth) throws IOException {
+    private LuaOrErlangValue table(int depth) throws IOException {
         in.expect('{');
-        List<Term> items = new ArrayList<>();
-        Map<String, Term> fields = new LinkedHashMap<>();
+        List<LuaOrErlangValue> items = new ArrayList<>();
+        Map<String, LuaOrErlangValue> fields = new LinkedHashMap<>();
         while (!in.accept('}')) {
             if (in.accept('[')) {
                 boolean quoted = in.peekToken() == '"' || in.peekToken() == '\'';
                 String key = value(depth + 1).textOr("");
                 in.expect(']');
                 in.expect('=');
-                Term value = value(depth + 1);
+                LuaOrErlangValue value = value(depth + 1);
                 if (!quoted && key.equals(Integer.toString(items.size() + 1))) {
                     items.add(value);
                 } else {
                     fields.put(!quoted && key.equals("false") ? METADATA : key, value);
                 }
             } else {
-                Term value = value(depth + 1);
+                LuaOrErlangValue value = value(depth + 1);
                 if (in.accept('=')) {
                     fields.put(value.textOr(""), value(depth + 1));
                 } else {
@@ -90,15 +90,15 @@ final class LuaReader implements Closeable {
                 throw in.unexpected("\";\" or \"}\"");
             }
         }
-        return new Term(null, items, fields);
+        return new LuaOrErlangValue(null, items, fields);
     }
 
-    private Term string(int quote) throws IOException {
+    private LuaOrErlangValue string(int quote) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         for (int c = in.next(); c != quote; c = in.next()) {
             bytes.write(c == '\\' ? escape() : c);
         }
-        return Term.of(bytes.toByteArray());
+        return LuaOrErlangValue.of(bytes.toByteArray());
     }
 
     private int escape() throws IOException {

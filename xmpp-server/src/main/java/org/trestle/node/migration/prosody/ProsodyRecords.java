@@ -9,15 +9,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.trestle.auth.scram.ScramKey;
-import org.trestle.node.migration.source.ImportElements;
 import org.trestle.node.migration.source.ImportSink;
+import org.trestle.node.migration.source.ImportXmlElements;
 import org.trestle.node.migration.source.ImportedPepNode;
 import org.trestle.node.migration.source.ImportedRoom;
+import org.trestle.node.migration.source.LuaOrErlangValue;
 import org.trestle.node.migration.source.ScramCredentials;
-import org.trestle.node.migration.source.Term;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.muc.model.RoomConfig;
-import org.trestle.xmpp.feature.muc.model.RoomPrivacy;
+import org.trestle.xmpp.feature.muc.model.RoomPrivacySettings;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.Attribute;
@@ -43,7 +43,7 @@ final class ProsodyRecords {
         this.sink = sink;
     }
 
-    void account(BareJid account, Term data) throws ConsoleException {
+    void account(BareJid account, LuaOrErlangValue data) throws ConsoleException {
         if (data.get("disabled").flagOr(false)) {
             throw new IllegalArgumentException("the account is disabled in Prosody");
         }
@@ -62,15 +62,15 @@ final class ProsodyRecords {
                 account, data.get("password").isScalar() ? data.get("password").text() : null, keys);
     }
 
-    void roster(BareJid account, Term roster) throws ConsoleException {
-        for (Map.Entry<String, Term> each : roster.fields().entrySet()) {
-            Term item = each.getValue();
+    void roster(BareJid account, LuaOrErlangValue roster) throws ConsoleException {
+        for (Map.Entry<String, LuaOrErlangValue> each : roster.fields().entrySet()) {
+            LuaOrErlangValue item = each.getValue();
             if (!each.getKey().equals(LuaReader.METADATA) && !each.getKey().equals("pending")) {
                 sink.attempt(
                         () -> "the contact " + each.getKey() + " of " + account,
                         () -> sink.contact(
                                 account,
-                                ImportElements.rosterItem(
+                                ImportXmlElements.rosterItem(
                                         each.getKey(),
                                         item.get("name").textOr(""),
                                         item.get("subscription").textOr("none"),
@@ -78,20 +78,21 @@ final class ProsodyRecords {
                                         item.get("groups").fields().keySet())));
             }
         }
-        Map<String, Term> pending = new LinkedHashMap<>(roster.get("pending").fields());
+        Map<String, LuaOrErlangValue> pending =
+                new LinkedHashMap<>(roster.get("pending").fields());
         pending.putAll(roster.get(LuaReader.METADATA).get("pending").fields());
-        for (Map.Entry<String, Term> request : pending.entrySet()) {
+        for (Map.Entry<String, LuaOrErlangValue> request : pending.entrySet()) {
             sink.attempt(
                     () -> "the request of " + request.getKey() + " to " + account,
                     () -> sink.subscriptionRequest(
                             account,
                             request.getValue().isScalar()
-                                    ? ImportElements.subscriptionRequest(request.getKey(), "")
+                                    ? ImportXmlElements.subscriptionRequest(request.getKey(), "")
                                     : element(request.getValue(), Namespaces.CLIENT)));
         }
     }
 
-    void blockList(BareJid account, Term list) throws ConsoleException {
+    void blockList(BareJid account, LuaOrErlangValue list) throws ConsoleException {
         for (String jid : list.fields().keySet()) {
             if (!jid.equals(LuaReader.METADATA)) {
                 sink.attempt(
@@ -101,21 +102,21 @@ final class ProsodyRecords {
         }
     }
 
-    void vCard(BareJid account, Term vCard) throws ConsoleException {
+    void vCard(BareJid account, LuaOrErlangValue vCard) throws ConsoleException {
         sink.vCard(account, element(vCard, "vcard-temp"));
     }
 
-    void privateXml(BareJid account, Term elements) throws ConsoleException {
-        for (Map.Entry<String, Term> each : elements.fields().entrySet()) {
+    void privateXml(BareJid account, LuaOrErlangValue elements) throws ConsoleException {
+        for (Map.Entry<String, LuaOrErlangValue> each : elements.fields().entrySet()) {
             sink.attempt(
                     () -> "the private XML " + each.getKey() + " of " + account,
                     () -> sink.privateXml(account, element(each.getValue(), "")));
         }
     }
 
-    void pepNodes(BareJid account, Term nodes) throws ConsoleException {
-        for (Map.Entry<String, Term> each : nodes.fields().entrySet()) {
-            Term node = each.getValue();
+    void pepNodes(BareJid account, LuaOrErlangValue nodes) throws ConsoleException {
+        for (Map.Entry<String, LuaOrErlangValue> each : nodes.fields().entrySet()) {
+            LuaOrErlangValue node = each.getValue();
             Map<String, List<String>> options = new HashMap<>();
             node.get("config")
                     .fields()
@@ -132,11 +133,11 @@ final class ProsodyRecords {
         }
     }
 
-    void pepItem(BareJid account, String node, Term item) throws ConsoleException {
+    void pepItem(BareJid account, String node, LuaOrErlangValue item) throws ConsoleException {
         sink.pepItem(account, node, item.get("key").text(), stored(item, ""));
     }
 
-    void archivePreferences(BareJid account, Term preferences) throws ConsoleException {
+    void archivePreferences(BareJid account, LuaOrErlangValue preferences) throws ConsoleException {
         List<String> always = new ArrayList<>();
         List<String> never = new ArrayList<>();
         preferences.fields().forEach((jid, archived) -> {
@@ -144,20 +145,20 @@ final class ProsodyRecords {
                 (archived.is("true") ? always : never).add(jid);
             }
         });
-        Term rule = preferences.get(LuaReader.METADATA);
+        LuaOrErlangValue rule = preferences.get(LuaReader.METADATA);
         String byDefault = rule.is("roster") ? "roster" : rule.is("false") ? "never" : "always";
-        sink.archivePreferences(account, ImportElements.archivePreferences(byDefault, always, never));
+        sink.archivePreferences(account, ImportXmlElements.archivePreferences(byDefault, always, never));
     }
 
-    void archivedMessage(BareJid account, Term item) throws ConsoleException {
+    void archivedMessage(BareJid account, LuaOrErlangValue item) throws ConsoleException {
         sink.archivedMessage(account, item.get("key").text(), time(item), stored(item, Namespaces.CLIENT));
     }
 
-    void offlineMessage(BareJid account, Term item) throws ConsoleException {
+    void offlineMessage(BareJid account, LuaOrErlangValue item) throws ConsoleException {
         sink.offlineMessage(account, time(item), stored(item, Namespaces.CLIENT));
     }
 
-    void roomMessage(BareJid room, Term item) throws ConsoleException {
+    void roomMessage(BareJid room, LuaOrErlangValue item) throws ConsoleException {
         Element message = stored(item, Namespaces.CLIENT);
         if (!message.name().equals("message")) {
             throw new IllegalArgumentException("only messages are imported from the archive of a room");
@@ -169,7 +170,7 @@ final class ProsodyRecords {
                 room,
                 item.get("key").text(),
                 time(item),
-                nickname(ImportElements.required(message, "from")),
+                nickname(ImportXmlElements.required(message, "from")),
                 sender == null ? null : Jid.parse(sender),
                 message);
     }
@@ -178,8 +179,8 @@ final class ProsodyRecords {
      * Converts a persistent room. Prosody omits the settings that were never changed, so the defaults of Prosody 0.12
      * are used for them.
      */
-    void room(BareJid address, Term room) throws ConsoleException {
-        Term data = room.get("_data");
+    void room(BareJid address, LuaOrErlangValue room) throws ConsoleException {
+        LuaOrErlangValue data = room.get("_data");
         if (!data.get("persistent").flagOr(false)) {
             throw new IllegalArgumentException("the room is temporary");
         }
@@ -198,13 +199,13 @@ final class ProsodyRecords {
                 data.get("password").textOr(""),
                 0,
                 Math.min(Integer.parseInt(data.get("history_length").textOr("20")), RoomConfig.MAX_HISTORY_MESSAGES));
-        Term broadcast = data.get("presence_broadcast");
-        List<String> roles = RoomPrivacy.ROLES.stream()
+        LuaOrErlangValue broadcast = data.get("presence_broadcast");
+        List<String> roles = RoomPrivacySettings.ROLES.stream()
                 .filter(role ->
                         broadcast.fields().isEmpty() || broadcast.get(role).flagOr(false))
                 .toList();
         Map<String, String> affiliations = new LinkedHashMap<>();
-        for (Term table : List.of(room, room.get("_affiliations"))) {
+        for (LuaOrErlangValue table : List.of(room, room.get("_affiliations"))) {
             table.fields().forEach((jid, affiliation) -> {
                 if (!jid.equals("_jid") && !jid.equals("jid") && affiliation.isScalar()) {
                     affiliations.put(jid, affiliation.text());
@@ -220,7 +221,7 @@ final class ProsodyRecords {
         sink.room(new ImportedRoom(
                 address,
                 config,
-                new RoomPrivacy("anyone", roles, List.of()),
+                new RoomPrivacySettings("anyone", roles, List.of()),
                 affiliations,
                 nicknames,
                 data.get("subject").textOr(""),
@@ -233,8 +234,8 @@ final class ProsodyRecords {
         return slash < 0 ? "" : occupant.substring(slash + 1);
     }
 
-    private static Instant time(Term item) {
-        Term seconds = item.get("when");
+    private static Instant time(LuaOrErlangValue item) {
+        LuaOrErlangValue seconds = item.get("when");
         return seconds.isScalar()
                 ? Instant.ofEpochMilli(Math.round(Double.parseDouble(seconds.text()) * 1000))
                 : Instant.parse(item.get("attr").get("stamp").text());
@@ -244,7 +245,7 @@ final class ProsodyRecords {
      * Returns the XML element of an item in a Prosody archive, without the timestamp attributes that Prosody added when
      * it stored the item.
      */
-    private static Element stored(Term item, String namespace) {
+    private static Element stored(LuaOrErlangValue item, String namespace) {
         Element element = element(item, namespace);
         List<Attribute> attributes = element.attributes().stream()
                 .filter(each -> !each.name().equals("stamp") && !each.name().equals("stamp_legacy"))
@@ -252,13 +253,13 @@ final class ProsodyRecords {
         return new Element(element.namespace(), element.name(), attributes, element.content());
     }
 
-    private static Element element(Term stanza, String inherited) {
+    private static Element element(LuaOrErlangValue stanza, String inherited) {
         String namespace = stanza.get("attr").get("xmlns").textOr(inherited);
         List<Attribute> attributes = new ArrayList<>();
         stanza.get("attr").fields().forEach((name, value) -> {
             int separator = Math.max(name.indexOf(NAMESPACE_SEPARATOR), name.indexOf('|'));
             Attribute attribute = separator < 0
-                    ? ImportElements.attribute(name, value.text())
+                    ? ImportXmlElements.attribute(name, value.text())
                     : new Attribute(name.substring(0, separator), name.substring(separator + 1), value.text());
             if (attribute != null) {
                 attributes.add(attribute);
@@ -267,7 +268,7 @@ final class ProsodyRecords {
         // Sort the attributes, because Lua tables have no order and a repeated import must produce the same bytes.
         attributes.sort(Comparator.comparing(Attribute::name));
         List<ElementContent> content = new ArrayList<>();
-        for (Term child : stanza.items()) {
+        for (LuaOrErlangValue child : stanza.items()) {
             content.add(child.isScalar() ? new Text(child.text()) : element(child, namespace));
         }
         return new Element(namespace, stanza.get("name").text(), attributes, content);

@@ -12,7 +12,7 @@ import org.trestle.node.migration.source.ByteScanner;
 import org.trestle.node.migration.source.ImportSink;
 import org.trestle.node.migration.source.ImportSource;
 import org.trestle.node.migration.source.InputFiles;
-import org.trestle.node.migration.source.Term;
+import org.trestle.node.migration.source.LuaOrErlangValue;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -29,7 +29,7 @@ public final class ProsodySource implements ImportSource {
             Set.of("archive_cleanup", "muc_log_cleanup", "state", "smacks_h", "cron", "account_details");
 
     private interface RecordHandler {
-        void accept(BareJid owner, Term record) throws ConsoleException;
+        void accept(BareJid owner, LuaOrErlangValue record) throws ConsoleException;
     }
 
     private record StoreDirectory(String path, String host, String name) {}
@@ -148,8 +148,8 @@ public final class ProsodySource implements ImportSource {
     private void readFile(String path, BareJid owner, ImportSink sink, RecordHandler handler)
             throws IOException, ConsoleException {
         try (LuaReader reader = new LuaReader(new ByteScanner(path, files.open(path)))) {
-            for (Term next = reader.next(); next != null; next = reader.next()) {
-                Term record = next;
+            for (LuaOrErlangValue next = reader.next(); next != null; next = reader.next()) {
+                LuaOrErlangValue record = next;
                 sink.attempt(() -> path + ", line " + reader.line(), () -> handler.accept(owner, record));
             }
         }

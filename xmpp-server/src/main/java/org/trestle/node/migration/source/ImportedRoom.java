@@ -3,7 +3,7 @@ package org.trestle.node.migration.source;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.muc.model.RoomConfig;
-import org.trestle.xmpp.feature.muc.model.RoomPrivacy;
+import org.trestle.xmpp.feature.muc.model.RoomPrivacySettings;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
 
@@ -18,7 +18,7 @@ import org.trestle.xmpp.xml.Element;
 public record ImportedRoom(
         BareJid address,
         RoomConfig config,
-        RoomPrivacy privacy,
+        RoomPrivacySettings privacy,
         Map<String, String> affiliations,
         Map<String, String> nicknames,
         String subject,

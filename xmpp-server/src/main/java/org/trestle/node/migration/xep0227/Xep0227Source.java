@@ -11,9 +11,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.node.migration.source.DamagedInputException;
-import org.trestle.node.migration.source.ImportElements;
 import org.trestle.node.migration.source.ImportSink;
 import org.trestle.node.migration.source.ImportSource;
+import org.trestle.node.migration.source.ImportXmlElements;
 import org.trestle.node.migration.source.InputFiles;
 import org.trestle.node.migration.source.ScramCredentials;
 import org.trestle.node.shell.ConsoleException;
@@ -83,8 +83,8 @@ public final class Xep0227Source implements ImportSource {
     }
 
     private static ScramKey key(Element credentials) {
-        Function<String, String> value =
-                name -> ImportElements.required(credentials, name, SCRAM).text().strip();
+        Function<String, String> value = name ->
+                ImportXmlElements.required(credentials, name, SCRAM).text().strip();
         return ScramCredentials.ofBase64(
                 value.apply("salt"),
                 Long.parseLong(value.apply("iter-count")),

@@ -7,8 +7,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
-import org.trestle.node.migration.source.ImportElements;
 import org.trestle.node.migration.source.ImportSink;
+import org.trestle.node.migration.source.ImportXmlElements;
 import org.trestle.node.migration.source.ImportedPepNode;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.form.DataForm;
@@ -42,7 +42,7 @@ final class Xep0227UserReader {
             Element tag = file.tag();
             switch (tag.namespace() + " " + tag.name()) {
                 case Xep0227Source.SCRAM + " scram-credentials" -> {}
-                case ImportElements.ROSTER + " query" -> children(item -> sink.contact(account, item));
+                case ImportXmlElements.ROSTER + " query" -> children(item -> sink.contact(account, item));
                 // Both namespaces are accepted, because Prosody writes subscription requests without the jabber:client
                 // namespace.
                 case Namespaces.CLIENT + " presence", Xep0227Source.NAMESPACE + " presence" ->
@@ -52,7 +52,7 @@ final class Xep0227UserReader {
                 case PRIVACY + " query" -> record(this::privacyLists);
                 case Xep0227Source.NAMESPACE + " offline-messages" -> children(this::offlineMessage);
                 case Xep0227Source.ARCHIVE + " archive" -> children(this::archivedMessage);
-                case ImportElements.MAM + " prefs" ->
+                case ImportXmlElements.MAM + " prefs" ->
                     record(preferences -> sink.archivePreferences(account, preferences));
                 case PUBSUB_OWNER + " pubsub" -> record(this::nodes);
                 case PUBSUB + " pubsub" -> items();
@@ -78,20 +78,21 @@ final class Xep0227UserReader {
     }
 
     private void offlineMessage(Element message) throws ConsoleException {
-        sink.offlineMessage(account, Objects.requireNonNullElse(ImportElements.delay(message), Instant.EPOCH), message);
+        sink.offlineMessage(
+                account, Objects.requireNonNullElse(ImportXmlElements.delay(message), Instant.EPOCH), message);
     }
 
     private void archivedMessage(Element result) throws ConsoleException {
-        Element forwarded = ImportElements.required(result, "forwarded", "urn:xmpp:forward:0");
-        Instant time = ImportElements.delay(forwarded);
+        Element forwarded = ImportXmlElements.required(result, "forwarded", "urn:xmpp:forward:0");
+        Instant time = ImportXmlElements.delay(forwarded);
         if (time == null) {
             throw new IllegalArgumentException("the message has no time");
         }
         sink.archivedMessage(
                 account,
-                ImportElements.required(result, "id"),
+                ImportXmlElements.required(result, "id"),
                 time,
-                ImportElements.required(forwarded, "message", Namespaces.CLIENT));
+                ImportXmlElements.required(forwarded, "message", Namespaces.CLIENT));
     }
 
     /**
@@ -109,9 +110,9 @@ final class Xep0227UserReader {
                         && rule.children().isEmpty()) {
                     sink.attempt(
                             () -> "a blocked address of " + account,
-                            () -> sink.blocked(account, Jid.of(ImportElements.required(rule, "value"))));
+                            () -> sink.blocked(account, Jid.of(ImportXmlElements.required(rule, "value"))));
                 } else {
-                    sink.skipped("a privacy rule of " + account, ImportElements.UNSUPPORTED_PRIVACY_RULE);
+                    sink.skipped("a privacy rule of " + account, ImportXmlElements.UNSUPPORTED_PRIVACY_RULE);
                 }
             }
         }
@@ -121,7 +122,7 @@ final class Xep0227UserReader {
         Map<String, ImportedPepNode> nodes = new LinkedHashMap<>();
         for (Element part : owner.children()) {
             ImportedPepNode node = nodes.computeIfAbsent(
-                    ImportElements.required(part, "node"),
+                    ImportXmlElements.required(part, "node"),
                     name -> new ImportedPepNode(name, new HashMap<>(), new HashMap<>(), new ArrayList<>()));
             for (Element entry : part.children()) {
                 DataForm form = entry.is("x", DataForm.NAMESPACE) ? DataForm.read(entry) : null;
@@ -129,12 +130,14 @@ final class Xep0227UserReader {
                     form.fields().forEach(field -> node.options().put(field.var(), field.values()));
                 } else if (entry.name().equals("affiliation")) {
                     node.affiliations()
-                            .put(ImportElements.required(entry, "jid"), ImportElements.required(entry, "affiliation"));
+                            .put(
+                                    ImportXmlElements.required(entry, "jid"),
+                                    ImportXmlElements.required(entry, "affiliation"));
                 } else if ("subscribed".equals(entry.attribute("subscription"))
                         || "subscribed".equals(entry.attribute("subscribed"))) {
                     // The condition above accepts two attribute names, because Prosody names the attribute "subscribed"
                     // instead of "subscription".
-                    node.subscribers().add(ImportElements.required(entry, "jid"));
+                    node.subscribers().add(ImportXmlElements.required(entry, "jid"));
                 }
             }
         }
@@ -152,7 +155,10 @@ final class Xep0227UserReader {
                     throw new IllegalArgumentException("the item has no payload");
                 }
                 sink.pepItem(
-                        account, ImportElements.required(items, "node"), ImportElements.required(item, "id"), payload);
+                        account,
+                        ImportXmlElements.required(items, "node"),
+                        ImportXmlElements.required(item, "id"),
+                        payload);
             });
         }
     }

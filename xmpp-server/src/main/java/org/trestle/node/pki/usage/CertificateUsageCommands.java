@@ -10,17 +10,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
-import org.trestle.node.console.Request;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.shell.ConsoleException;
 
 /** The command {@code pki usage}, which shows each certificate that any node presents, and where it is used. */
-public final class CertificateUsageCommands implements Capability {
+public final class CertificateUsageCommands implements Subsystem {
     private static final String RPC = "pki.usage";
     /** The timeout of the command, which is longer than the timeout of the RPC to each node. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -127,7 +127,7 @@ public final class CertificateUsageCommands implements Capability {
                 CertificateUsageCommands::usage));
     }
 
-    private UsageReport usage(Request request) throws ConsoleException {
+    private UsageReport usage(ConsoleRequest request) throws ConsoleException {
         ClusterQuery.Replies replies = Await.done(query.query(RPC), TIMEOUT);
         replies.unresponsive()
                 .forEach(node -> request.progress(

@@ -8,13 +8,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.trestle.node.turn.RelayNameFinder;
+import org.trestle.node.turn.RelayTlsHostnameFinder;
 import org.trestle.turn.probe.AllocationProbe;
 import org.trestle.turn.probe.AllocationProbe.Result;
 import org.trestle.turn.probe.ProbeLogin;
 import org.trestle.turn.probe.ProbeTarget;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
-import org.trestle.xmpp.feature.ExternalServices.Login;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Login;
 
 /**
  * The status of an external TURN server as seen from this node.
@@ -54,7 +54,7 @@ public record ExternalTurnServerStatus(Status status, List<Host> hosts) {
     /**
      * Tries to allocate on each address of the server, over UDP or TCP, whichever answers. Blocks for a few seconds.
      */
-    static ExternalTurnServerStatus of(ExternalTurnServer relay, RelayNameFinder.Resolver names, Instant now) {
+    static ExternalTurnServerStatus of(ExternalTurnServer relay, RelayTlsHostnameFinder.Resolver names, Instant now) {
         String name = relay.serverHost();
         InetAddress[] addresses;
         try {
@@ -65,7 +65,7 @@ public record ExternalTurnServerStatus(Status status, List<Host> hosts) {
         if (addresses.length == 0) {
             return new ExternalTurnServerStatus(Status.DNS_FAILURE, List.of());
         }
-        Login login = OfferedRelays.login(relay, "trestle", now);
+        Login login = AdvertisedTurnServers.login(relay, "trestle", now);
         ProbeLogin shown =
                 login == null ? new ProbeLogin("nobody", "none") : new ProbeLogin(login.username(), login.password());
         List<Host> hosts = new ArrayList<>();

@@ -15,13 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.turn.RelayNameFinder;
+import org.trestle.node.turn.RelayTlsHostnameFinder;
 import org.trestle.node.turn.external.ExternalTurnServer.Field;
 
 /**
@@ -37,7 +37,7 @@ public final class ExternalTurnServerStore {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private final Tables tables;
-    private final RelayNameFinder.Resolver names;
+    private final RelayTlsHostnameFinder.Resolver names;
     private final AtomicLong changes = new AtomicLong();
     private volatile CachedServers read = new CachedServers(-1, List.of());
 
@@ -54,7 +54,7 @@ public final class ExternalTurnServerStore {
     }
 
     /** @param names resolves the servers' host names */
-    public ExternalTurnServerStore(Tables tables, RelayNameFinder.Resolver names) {
+    public ExternalTurnServerStore(Tables tables, RelayTlsHostnameFinder.Resolver names) {
         this.tables = tables;
         this.names = names;
         tables.watch(TABLE, (before, after) -> changes.incrementAndGet());
@@ -125,7 +125,7 @@ public final class ExternalTurnServerStore {
     }
 
     /** Calls {@code changed}, which must not block, after each change. */
-    public Subscription onChange(Runnable changed) {
+    public ListenerRegistration onChange(Runnable changed) {
         return tables.watch(TABLE, (before, after) -> changed.run());
     }
 

@@ -17,11 +17,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.feature.AccountTaskQueue;
-import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaErrorException;
@@ -57,8 +57,8 @@ public final class SlotIssuer {
         this.store = store;
         this.settings = settings;
         this.clock = clock;
-        this.refusals = Budget.observe(
-                Resource.UPLOAD_STORAGE,
+        this.refusals = ResourceBudget.observe(
+                LimitedResource.UPLOAD_STORAGE,
                 () -> store.totals().bytes(),
                 () -> settings.policy().totalBytes(),
                 registry);
@@ -85,7 +85,7 @@ public final class SlotIssuer {
         StanzaErrorException refusal = checkQuotas(account, 1, size);
         // Check for space in the replicated state. Upload records have a lower priority than other account data, so
         // that they cannot crowd out rosters.
-        if (refusal == null && !tables.admits(Resource.STATE_ACCOUNT_DATA, Priority.ANONYMOUS)) {
+        if (refusal == null && !tables.admits(LimitedResource.STATE_ACCOUNT_DATA, Priority.ANONYMOUS)) {
             refusal = refusal("the server cannot keep track of more files; ask its administrator", null);
         }
         if (refusal != null) {
@@ -149,7 +149,7 @@ public final class SlotIssuer {
     private static StanzaErrorException refusal(String text, @Nullable Instant retry) {
         Element stamp = retry == null
                 ? null
-                : Element.of("retry", FileServices.Uploads.NAMESPACE)
+                : Element.of("retry", FileTransferEndpoints.Uploads.NAMESPACE)
                         .attribute(
                                 "stamp", retry.truncatedTo(ChronoUnit.SECONDS).toString())
                         .build();

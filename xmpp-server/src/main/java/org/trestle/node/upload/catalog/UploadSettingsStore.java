@@ -8,9 +8,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.store.blob.S3Location;
@@ -119,9 +119,9 @@ public final class UploadSettingsStore {
     }
 
     /** Calls {@code changed}, which must not block, after each change. */
-    public Subscription onChange(Runnable changed) {
-        Subscription policy = tables.watch(POLICY_TABLE, (before, after) -> changed.run());
-        Subscription bucket = tables.watch(BUCKET_TABLE, (before, after) -> changed.run());
+    public ListenerRegistration onChange(Runnable changed) {
+        ListenerRegistration policy = tables.watch(POLICY_TABLE, (before, after) -> changed.run());
+        ListenerRegistration bucket = tables.watch(BUCKET_TABLE, (before, after) -> changed.run());
         return () -> {
             policy.close();
             bucket.close();

@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableDataException;
 
@@ -30,7 +30,7 @@ public final class UploadStore implements AutoCloseable {
     private final Object lock = new Object();
     private final Map<String, Indexed> byId = new ConcurrentHashMap<>();
     private final Map<String, Totals> byAccount = new ConcurrentHashMap<>();
-    private final Subscription subscription;
+    private final ListenerRegistration subscription;
     private volatile Totals total = Totals.NONE;
 
     /** The number and total size of a set of uploads, counting both reserved slots and stored files. */
@@ -144,7 +144,7 @@ public final class UploadStore implements AutoCloseable {
      * file's previous state, and runs on the thread that applies the Raft log. A replay of the log reports old changes
      * again, so the listener must read the current record before it acts.
      */
-    public Subscription onReplaced(Consumer<UploadRecord.Stored> listener) {
+    public ListenerRegistration onReplaced(Consumer<UploadRecord.Stored> listener) {
         return tables.watch(TABLE, (before, after) -> {
             UploadRecord previous = decode(before);
             if (previous != null && previous.state() instanceof UploadRecord.Stored stored) {

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.http.BodySource;
 import org.trestle.node.upload.catalog.UploadRecord;
-import org.trestle.node.upload.storage.BlockingCalls;
+import org.trestle.node.upload.storage.BlockingAsyncAdapter;
 import org.trestle.store.blob.ChecksumException;
 
 /**
@@ -18,7 +18,7 @@ import org.trestle.store.blob.ChecksumException;
 final class FileDownload implements BodySource {
     private static final int PIECE_BYTES = 64 * 1024;
 
-    private final UploadDownloadContext context;
+    private final HttpFileTransferDependencies context;
     private final UploadRecord upload;
     private final InputStream content;
     private final long length;
@@ -27,7 +27,7 @@ final class FileDownload implements BodySource {
     private byte @Nullable [] prefetched;
 
     FileDownload(
-            UploadDownloadContext context,
+            HttpFileTransferDependencies context,
             UploadRecord upload,
             UploadRecord.Stored file,
             ByteRange range,
@@ -59,7 +59,7 @@ final class FileDownload implements BodySource {
         prefetched = null;
         return ready != null
                 ? CompletableFuture.completedFuture(ready)
-                : BlockingCalls.submit(context.readExecutor(), this::read);
+                : BlockingAsyncAdapter.submit(context.readExecutor(), this::read);
     }
 
     private byte[] read() throws IOException {

@@ -4,10 +4,10 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.ResourceBudget;
 
 /** Limits the transfers in progress on this node, in total and for each account or address. Thread-safe. */
 final class TransferLimiter {
@@ -17,12 +17,12 @@ final class TransferLimiter {
     private static final int MIN_TRANSFERS = 64;
     private static final int PEER_SHARE_DIVISOR = 4;
 
-    private final Budget budget;
+    private final ResourceBudget budget;
     private final Map<String, Integer> byPeer = new ConcurrentHashMap<>();
 
     TransferLimiter(MeterRegistry registry) {
-        budget = new Budget(
-                Resource.FILE_TRANSFERS,
+        budget = new ResourceBudget(
+                LimitedResource.FILE_TRANSFERS,
                 Math.max(MIN_TRANSFERS, NodeMemory.heapPercent(15) / TRANSFER_BYTES),
                 registry);
     }

@@ -12,11 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.net.http.BodySink;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.upload.catalog.SlotIssuer;
 import org.trestle.node.upload.catalog.UploadRecord;
-import org.trestle.node.upload.storage.BlockingCalls;
+import org.trestle.node.upload.storage.BlockingAsyncAdapter;
 import org.trestle.node.upload.storage.UploadContentStore;
 import org.trestle.store.blob.DiskBlobStore;
 import org.trestle.store.blob.NoSpaceException;
@@ -29,7 +29,7 @@ import org.trestle.store.blob.NoSpaceException;
 final class UploadReceiver implements BodySink {
     private static final Logger LOG = LoggerFactory.getLogger(UploadReceiver.class);
 
-    private final UploadDownloadContext context;
+    private final HttpFileTransferDependencies context;
     private final UploadRecord slot;
     private final String blob;
     private final Runnable endTransfer;
@@ -37,7 +37,8 @@ final class UploadReceiver implements BodySink {
     private DiskBlobStore.@Nullable Staged staged;
 
     /** @param mayLog limits the rate of this client's warnings */
-    UploadReceiver(UploadDownloadContext context, UploadRecord slot, Runnable endTransfer, BooleanSupplier mayLog) {
+    UploadReceiver(
+            HttpFileTransferDependencies context, UploadRecord slot, Runnable endTransfer, BooleanSupplier mayLog) {
         this.context = context;
         this.slot = slot;
         this.blob = context.contents().newBlobName(slot);
@@ -47,7 +48,7 @@ final class UploadReceiver implements BodySink {
 
     @Override
     public CompletionStage<Void> write(byte[] piece) {
-        return BlockingCalls.submit(context.diskExecutor(), () -> {
+        return BlockingAsyncAdapter.submit(context.diskExecutor(), () -> {
                     if (staged == null) {
                         staged = context.contents().disk().stage(blob, slot.size());
                     }
@@ -84,11 +85,11 @@ final class UploadReceiver implements BodySink {
     }
 
     @Override
-    public CompletionStage<HttpAnswer> finish() {
-        return BlockingCalls.submit(context.commitExecutor(), this::store);
+    public CompletionStage<HttpRouteResponse> finish() {
+        return BlockingAsyncAdapter.submit(context.commitExecutor(), this::store);
     }
 
-    private HttpAnswer store() throws IOException, HttpRoute.RefusedException {
+    private HttpRouteResponse store() throws IOException, HttpRoute.RefusedException {
         UploadContentStore contents = context.contents();
         String sha256 = Objects.requireNonNull(staged).publish();
         boolean keepLocalCopy = false;
@@ -106,19 +107,20 @@ final class UploadReceiver implements BodySink {
                 contents.disk().delete(blob);
             }
         }
-        BlockingCalls.await(context.cluster().tables().awaitAppliedEverywhere().exceptionally(unreachable -> null));
-        return UploadRoute.withCors(HttpAnswer.empty(HttpResponseStatus.CREATED));
+        BlockingAsyncAdapter.await(
+                context.cluster().tables().awaitAppliedEverywhere().exceptionally(unreachable -> null));
+        return UploadRoute.withCors(HttpRouteResponse.empty(HttpResponseStatus.CREATED));
     }
 
     private boolean commit(UploadRecord.Stored file) throws IOException {
         UploadRecord current = context.store().get(slot.id());
         return current != null
                 && current.stored() == null
-                && BlockingCalls.await(context.store().save(current.with(file)));
+                && BlockingAsyncAdapter.await(context.store().save(current.with(file)));
     }
 
     @Override
-    public HttpAnswer failureResponse(Throwable failure) {
+    public HttpRouteResponse failureResponse(Throwable failure) {
         Throwable cause = FailureCauses.cause(failure);
         if (cause instanceof HttpRoute.RefusedException refused) {
             return refused.response();

@@ -20,15 +20,15 @@ import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.net.http.BodySink;
 import org.trestle.net.http.BodySource;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.net.peer.PeerLogLimiter;
 import org.trestle.node.upload.catalog.UploadNameSanitizer;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.node.upload.catalog.UploadStore;
-import org.trestle.node.upload.storage.BlockingCalls;
+import org.trestle.node.upload.storage.BlockingAsyncAdapter;
 import org.trestle.node.upload.storage.UploadContentStore;
 
 /**
@@ -50,7 +50,7 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
     private static final String SECURITY_POLICY =
             "default-src 'none'; img-src 'self'; media-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'none'; sandbox";
 
-    private final UploadDownloadContext context;
+    private final HttpFileTransferDependencies context;
     private final UploadSettingsStore settings;
     private final TransferLimiter limiter;
     private final PeerLogLimiter warnings = new PeerLogLimiter();
@@ -64,14 +64,14 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
             MeterRegistry registry) {
         this.settings = settings;
         this.limiter = new TransferLimiter(registry);
-        this.context = new UploadDownloadContext(
+        this.context = new HttpFileTransferDependencies(
                 cluster,
                 store,
                 contents,
                 clock,
-                BlockingCalls.newExecutor("upload-write", 4),
-                BlockingCalls.newExecutor("upload-commit", 8),
-                BlockingCalls.newExecutor("upload-read", 16),
+                BlockingAsyncAdapter.newExecutor("upload-write", 4),
+                BlockingAsyncAdapter.newExecutor("upload-commit", 8),
+                BlockingAsyncAdapter.newExecutor("upload-read", 16),
                 Counter.builder("upload.transferred")
                         .baseUnit("bytes")
                         .tag("direction", "in")
@@ -97,19 +97,19 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
      * Adds CORS headers that allow every origin. This is safe because the only credentials are the URL and the slot's
      * token, which a browser never adds by itself.
      */
-    static HttpAnswer withCors(HttpAnswer answer) {
+    static HttpRouteResponse withCors(HttpRouteResponse answer) {
         return answer.with(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, "*")
                 .with(
                         HttpHeaderNames.ACCESS_CONTROL_EXPOSE_HEADERS,
                         "Accept-Ranges, Content-Disposition, Content-Range, ETag, Retry-After");
     }
 
-    static HttpAnswer error(HttpResponseStatus status, String reason) {
-        return withCors(HttpAnswer.refusal(status, reason));
+    static HttpRouteResponse error(HttpResponseStatus status, String reason) {
+        return withCors(HttpRouteResponse.refusal(status, reason));
     }
 
     @Override
-    public HttpAnswer refusal(HttpResponseStatus status, String reason) {
+    public HttpRouteResponse refusal(HttpResponseStatus status, String reason) {
         return error(status, reason);
     }
 
@@ -125,11 +125,11 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
                 : null;
     }
 
-    private static HttpAnswer noQuorum() {
+    private static HttpRouteResponse noQuorum() {
         return error(HttpResponseStatus.SERVICE_UNAVAILABLE, "this node has no quorum; retry in a moment");
     }
 
-    private static HttpAnswer tooManyTransfers() {
+    private static HttpRouteResponse tooManyTransfers() {
         return error(
                 HttpResponseStatus.SERVICE_UNAVAILABLE, "too many file transfers are in progress; retry in a moment");
     }
@@ -142,7 +142,7 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
     @Override
     public BodySink openSink(HttpRequest head) throws RefusedException {
         UploadRecord slot = find(head);
-        HttpAnswer refusal = context.cluster().serving() ? checkPut(head, slot) : noQuorum();
+        HttpRouteResponse refusal = context.cluster().serving() ? checkPut(head, slot) : noQuorum();
         if (refusal != null) {
             throw new RefusedException(refusal);
         }
@@ -153,7 +153,7 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
         return new UploadReceiver(context, slot, endTransfer, () -> warnings.allows(head.peer()));
     }
 
-    private static @Nullable HttpAnswer checkPut(HttpRequest head, @Nullable UploadRecord slot) {
+    private static @Nullable HttpRouteResponse checkPut(HttpRequest head, @Nullable UploadRecord slot) {
         if (slot == null) {
             return error(HttpResponseStatus.NOT_FOUND, "this slot does not exist or has expired; request a new one");
         }
@@ -181,11 +181,11 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         return switch (request.method()) {
             case "GET", "HEAD" -> download(request);
             case "OPTIONS" ->
-                HttpRoute.now(withCors(HttpAnswer.empty(HttpResponseStatus.NO_CONTENT))
+                HttpRoute.now(withCors(HttpRouteResponse.empty(HttpResponseStatus.NO_CONTENT))
                         .with(HttpHeaderNames.ACCESS_CONTROL_ALLOW_METHODS, METHODS)
                         .with(
                                 HttpHeaderNames.ACCESS_CONTROL_ALLOW_HEADERS,
@@ -197,7 +197,7 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
         };
     }
 
-    private CompletionStage<HttpAnswer> download(HttpRequest request) {
+    private CompletionStage<HttpRouteResponse> download(HttpRequest request) {
         UploadRecord upload = find(request);
         if (upload == null || !(upload.state() instanceof UploadRecord.Stored file)) {
             // Answer 404 only while this node has a quorum. Without one, its records may be stale and the file may
@@ -209,8 +209,8 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
         }
         String tag = "\"" + file.sha256() + "\"";
         if (String.valueOf(request.header(HttpHeaderNames.IF_NONE_MATCH)).contains(tag)) {
-            return HttpRoute.now(
-                    withCors(HttpAnswer.empty(HttpResponseStatus.NOT_MODIFIED)).with(HttpHeaderNames.ETAG, tag));
+            return HttpRoute.now(withCors(HttpRouteResponse.empty(HttpResponseStatus.NOT_MODIFIED))
+                    .with(HttpHeaderNames.ETAG, tag));
         }
         boolean get = request.method().equals("GET");
         String condition = request.header(HttpHeaderNames.IF_RANGE);
@@ -228,7 +228,7 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
         }
         FileDownload body = new FileDownload(
                 context, upload, file, range == null ? new ByteRange(0, upload.size()) : range, endTransfer);
-        HttpAnswer response = describe(upload, range, body).with(HttpHeaderNames.ETAG, tag);
+        HttpRouteResponse response = describe(upload, range, body).with(HttpHeaderNames.ETAG, tag);
         return !get
                 ? HttpRoute.now(response)
                 : body.prefetch().handle((ready, failure) -> {
@@ -243,10 +243,10 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
                 });
     }
 
-    private static HttpAnswer describe(UploadRecord upload, @Nullable ByteRange range, BodySource body) {
+    private static HttpRouteResponse describe(UploadRecord upload, @Nullable ByteRange range, BodySource body) {
         String type = upload.contentType();
         String disposition = UploadNameSanitizer.isDisplayable(type) ? "inline" : "attachment";
-        HttpAnswer response = withCors(HttpAnswer.streaming(
+        HttpRouteResponse response = withCors(HttpRouteResponse.streaming(
                         range == null ? HttpResponseStatus.OK : HttpResponseStatus.PARTIAL_CONTENT, body))
                 .with(HttpHeaderNames.CONTENT_TYPE, type.equals("text/plain") ? type + "; charset=utf-8" : type)
                 .with(
@@ -266,6 +266,6 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
 
     @Override
     public void close() {
-        BlockingCalls.stop(context.diskExecutor(), context.commitExecutor(), context.readExecutor());
+        BlockingAsyncAdapter.stop(context.diskExecutor(), context.commitExecutor(), context.readExecutor());
     }
 }

@@ -40,7 +40,7 @@ public final class NodeBlobCopier implements AutoCloseable {
     /**
      * Runs the read and write requests of other nodes. Its tasks never call another node, so two nodes cannot deadlock.
      */
-    private final ExecutorService executor = BlockingCalls.newExecutor("upload-peer", 4);
+    private final ExecutorService executor = BlockingAsyncAdapter.newExecutor("upload-peer", 4);
 
     /**
      * The partly received blobs, by name. An entry is removed while a chunk is being written to it, and put back if
@@ -70,8 +70,8 @@ public final class NodeBlobCopier implements AutoCloseable {
         this.rpc = rpc;
         this.disk = disk;
         this.nanos = nanos;
-        rpc.register(READ, request -> BlockingCalls.submit(executor, () -> serveRead(Piece.decode(request))));
-        rpc.register(WRITE, request -> BlockingCalls.submit(executor, () -> serveWrite(Piece.decode(request))));
+        rpc.register(READ, request -> BlockingAsyncAdapter.submit(executor, () -> serveRead(Piece.decode(request))));
+        rpc.register(WRITE, request -> BlockingAsyncAdapter.submit(executor, () -> serveWrite(Piece.decode(request))));
     }
 
     /** Copies a local blob to a node, and returns when that node has flushed a copy with this hash to its disk. */
@@ -80,7 +80,7 @@ public final class NodeBlobCopier implements AutoCloseable {
         try (InputStream content = disk.open(blob, 0)) {
             for (long offset = 0; offset < size; offset += WRITE_PIECE_BYTES) {
                 Piece piece = new Piece(blob, size, offset, content.readNBytes(WRITE_PIECE_BYTES));
-                response = BlockingCalls.await(rpc.callBulk(node, WRITE, piece.encode()));
+                response = BlockingAsyncAdapter.await(rpc.callBulk(node, WRITE, piece.encode()));
             }
         }
         if (!sha256.equals(new String(response, UTF_8))) {
@@ -106,7 +106,7 @@ public final class NodeBlobCopier implements AutoCloseable {
 
             private InputStream current() throws IOException {
                 if (piece.available() == 0 && offset < size) {
-                    byte[] bytes = BlockingCalls.await(
+                    byte[] bytes = BlockingAsyncAdapter.await(
                             rpc.callBulk(node, READ, new Piece(blob, size, offset, new byte[0]).encode()));
                     offset += bytes.length;
                     piece = new ByteArrayInputStream(bytes);
@@ -172,7 +172,7 @@ public final class NodeBlobCopier implements AutoCloseable {
 
     @Override
     public void close() {
-        BlockingCalls.stop(executor);
+        BlockingAsyncAdapter.stop(executor);
         discard(each -> true);
     }
 }

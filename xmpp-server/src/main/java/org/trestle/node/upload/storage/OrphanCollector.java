@@ -82,7 +82,7 @@ final class OrphanCollector {
 
     /** Waits until this node's records are current, so that nothing is deleted because of a stale or replayed state. */
     private void catchUp() throws IOException {
-        BlockingCalls.await(contents.cluster.tables().barrier());
+        BlockingAsyncAdapter.await(contents.cluster.tables().barrier());
     }
 
     private boolean isResponsibleFor(String blob) {

@@ -39,7 +39,7 @@ public final class UploadContentStore {
     final UploadStore store;
     final DiskBlobStore disk;
     final NodeBlobCopier peers;
-    final BucketAccess bucket;
+    final S3BucketProvider bucket;
 
     /** The IDs of the uploads whose content has failed its checksum on this node since the last repair. */
     final Set<String> suspects = ConcurrentHashMap.newKeySet();
@@ -60,7 +60,7 @@ public final class UploadContentStore {
     }
 
     public UploadContentStore(
-            Cluster cluster, UploadStore store, DiskBlobStore disk, NodeBlobCopier peers, BucketAccess bucket) {
+            Cluster cluster, UploadStore store, DiskBlobStore disk, NodeBlobCopier peers, S3BucketProvider bucket) {
         this.cluster = cluster;
         this.store = store;
         this.disk = disk;

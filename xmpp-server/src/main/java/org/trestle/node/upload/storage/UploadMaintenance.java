@@ -11,8 +11,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FailureCauses;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.upload.catalog.UploadPolicy;
 import org.trestle.node.upload.catalog.UploadRecord;
@@ -33,13 +33,13 @@ public final class UploadMaintenance implements AutoCloseable {
     private final Cluster cluster;
     private final UploadSettingsStore settings;
     private final Timers timers;
-    private final TaskMonitor monitor;
+    private final BackgroundTaskHealth monitor;
     private final UploadRepairer repairer;
     private final OrphanCollector orphans;
-    private final ExecutorService executor = BlockingCalls.newExecutor("upload-maintenance", 1);
+    private final ExecutorService executor = BlockingAsyncAdapter.newExecutor("upload-maintenance", 1);
     private final AtomicBoolean queued = new AtomicBoolean();
     private final AtomicBoolean passWanted = new AtomicBoolean(true);
-    private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
+    private final List<ListenerRegistration> subscriptions = new CopyOnWriteArrayList<>();
     private volatile Health health = new Health(0, 0, "", true);
 
     // These fields are confined to the maintenance thread.
@@ -64,7 +64,7 @@ public final class UploadMaintenance implements AutoCloseable {
         this.cluster = contents.cluster;
         this.settings = settings;
         this.timers = timers;
-        this.monitor = new TaskMonitor("upload-maintenance", registry);
+        this.monitor = new BackgroundTaskHealth("upload-maintenance", registry);
         this.repairer = new UploadRepairer(contents);
         this.orphans = new OrphanCollector(contents, repairer);
         nextPassNanos = timers.nanos();
@@ -96,7 +96,7 @@ public final class UploadMaintenance implements AutoCloseable {
 
     private void schedule() {
         if (queued.compareAndSet(false, true)) {
-            BlockingCalls.submit(executor, this::run).whenComplete((ran, failure) -> {
+            BlockingAsyncAdapter.submit(executor, this::run).whenComplete((ran, failure) -> {
                 // Report a failure only while this node is serving. Otherwise, the alarm for the lost quorum already
                 // explains it.
                 if (failure != null && cluster.serving() && !executor.isShutdown()) {
@@ -156,8 +156,8 @@ public final class UploadMaintenance implements AutoCloseable {
         UploadPolicy policy = settings.policy();
         Instant now = timers.now();
         if (isLeader()) {
-            BlockingCalls.await(settings.recordOwners(contents.members()));
-            BlockingCalls.await(contents.store.delete(contents.store
+            BlockingAsyncAdapter.await(settings.recordOwners(contents.members()));
+            BlockingAsyncAdapter.await(contents.store.delete(contents.store
                     .all()
                     .filter(upload -> upload.expiry(policy).isBefore(now))
                     .limit(MAX_EXPIRED_PER_PASS)
@@ -195,7 +195,7 @@ public final class UploadMaintenance implements AutoCloseable {
 
     @Override
     public void close() {
-        subscriptions.forEach(Subscription::close);
-        BlockingCalls.stop(executor);
+        subscriptions.forEach(ListenerRegistration::close);
+        BlockingAsyncAdapter.stop(executor);
     }
 }

@@ -169,7 +169,7 @@ final class UploadRepairer {
     }
 
     private void save(UploadRecord upload, UploadRecord.Stored file) throws IOException {
-        if (!BlockingCalls.await(contents.store.save(upload.with(file)))) {
+        if (!BlockingAsyncAdapter.await(contents.store.save(upload.with(file)))) {
             UploadRecord current = contents.store.get(upload.id());
             if (current != null && current.state() instanceof UploadRecord.Stored changed) {
                 repair(current, changed);

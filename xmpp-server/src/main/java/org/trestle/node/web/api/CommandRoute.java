@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.console.ApiCommandCall;
 import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.ConsoleCommand;
@@ -80,24 +80,24 @@ public final class CommandRoute implements JsonRoute {
     }
 
     @Override
-    public CompletionStage<Optional<HttpAnswer>> authorizeBody(HttpRequest head) {
+    public CompletionStage<Optional<HttpRouteResponse>> authorizeBody(HttpRequest head) {
         return administrators
                 .authorize(
                         head,
                         ConsoleCommand.Permission.LOOK,
-                        caller -> HttpRoute.now(HttpAnswer.empty(HttpResponseStatus.CONTINUE)))
+                        caller -> HttpRoute.now(HttpRouteResponse.empty(HttpResponseStatus.CONTINUE)))
                 .thenApply(answer ->
                         answer.status().equals(HttpResponseStatus.CONTINUE) ? Optional.empty() : Optional.of(answer));
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         ConsoleCommand<?> verb = verbs.get(request.path());
         ConsoleCommand.Permission needed = verb == null ? ConsoleCommand.Permission.LOOK : verb.permission();
         return administrators.authorize(request, needed, caller -> dispatch(request, verb, caller));
     }
 
-    private CompletionStage<HttpAnswer> dispatch(
+    private CompletionStage<HttpRouteResponse> dispatch(
             HttpRequest request, @Nullable ConsoleCommand<?> verb, AdminPrincipal caller) {
         if (verb == null) {
             return HttpRoute.now(JsonResponses.error(
@@ -122,12 +122,12 @@ public final class CommandRoute implements JsonRoute {
                 .exceptionally(CommandRoute::busy);
     }
 
-    private static HttpAnswer run(
+    private static HttpRouteResponse run(
             ConsoleCommand<?> verb, HttpRequest request, boolean get, ConsoleCommand.Permission right) {
         try {
             ApiCommandCall.Outcome outcome =
                     ApiCommandCall.run(verb, get ? request.query() : RequestBodyParser.of(request), right);
-            HttpAnswer answer = JsonResponses.of(status(outcome.exit()), outcome.json());
+            HttpRouteResponse answer = JsonResponses.of(status(outcome.exit()), outcome.json());
             for (String note : outcome.notes()) {
                 answer = answer.with(
                         NOTE_HEADER,
@@ -165,7 +165,7 @@ public final class CommandRoute implements JsonRoute {
         };
     }
 
-    private static HttpAnswer busy(Throwable failure) {
+    private static HttpRouteResponse busy(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         if (cause instanceof RejectedExecutionException) {
             return JsonResponses.error(

@@ -3,21 +3,21 @@ package org.trestle.node.web.api;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.web.body.JsonResponses;
 import org.trestle.node.web.body.JsonRoute;
-import org.trestle.node.web.body.LazyDocument;
+import org.trestle.node.web.body.LazyCachedResponseBody;
 
 /** Serves {@code /api/openapi.json}. It needs no authentication because it is identical on all nodes of a release. */
 public final class OpenApiRoute implements JsonRoute {
-    private final LazyDocument<String> document;
+    private final LazyCachedResponseBody<String> document;
 
     /** @param otherPaths writes the descriptions of the paths that are not console commands */
     public OpenApiRoute(List<ConsoleCommand<?>> commands, JsonResponses.Members otherPaths) {
-        this.document = new LazyDocument<>(() -> OpenApiWriter.of(commands, otherPaths));
+        this.document = new LazyCachedResponseBody<>(() -> OpenApiWriter.of(commands, otherPaths));
     }
 
     @Override
@@ -26,7 +26,7 @@ public final class OpenApiRoute implements JsonRoute {
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         return request.method().equals("GET") || request.method().equals("HEAD")
                 ? document.get().thenApply(json -> JsonResponses.of(HttpResponseStatus.OK, json))
                 : HttpRoute.now(JsonResponses.wrongMethod(request.method(), "GET"));

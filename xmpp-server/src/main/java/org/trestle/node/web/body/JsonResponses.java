@@ -6,7 +6,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.io.StringWriter;
-import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRouteResponse;
 
 /** Builds responses that contain one JSON object and must not be cached. */
 public final class JsonResponses {
@@ -20,17 +20,17 @@ public final class JsonResponses {
 
     private JsonResponses() {}
 
-    public static HttpAnswer of(HttpResponseStatus status, Members members) {
+    public static HttpRouteResponse of(HttpResponseStatus status, Members members) {
         return of(status, object(members));
     }
 
     /** Returns a response with an already serialized object. */
-    public static HttpAnswer of(HttpResponseStatus status, String object) {
-        return HttpAnswer.of(status, "application/json", object).with(HttpHeaderNames.CACHE_CONTROL, "no-store");
+    public static HttpRouteResponse of(HttpResponseStatus status, String object) {
+        return HttpRouteResponse.of(status, "application/json", object).with(HttpHeaderNames.CACHE_CONTROL, "no-store");
     }
 
     /** Returns an error response in the JSON format of a failed console command. */
-    public static HttpAnswer error(HttpResponseStatus status, String message) {
+    public static HttpRouteResponse error(HttpResponseStatus status, String message) {
         return of(status, json -> {
             json.writeBooleanField("success", false);
             json.writeStringField("error", message);
@@ -38,7 +38,7 @@ public final class JsonResponses {
     }
 
     /** Returns a 405 response for an unsupported method. */
-    public static HttpAnswer wrongMethod(String method, String allowed) {
+    public static HttpRouteResponse wrongMethod(String method, String allowed) {
         return error(HttpResponseStatus.METHOD_NOT_ALLOWED, method + " is not allowed for this URL; use " + allowed)
                 .with(HttpHeaderNames.ALLOW, allowed);
     }

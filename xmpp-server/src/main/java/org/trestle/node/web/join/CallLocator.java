@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeRpc;
-import org.trestle.node.sessions.RpcRowCodec;
+import org.trestle.node.sessions.StringRowJsonCodec;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
@@ -39,8 +39,8 @@ public final class CallLocator {
         rpc.register(
                 SUBJECT,
                 question -> queryLocalBridges(CallLookupRequest.of(
-                                RpcRowCodec.decode(question).get(0)))
-                        .thenApply(answers -> RpcRowCodec.encode(
+                                StringRowJsonCodec.decode(question).get(0)))
+                        .thenApply(answers -> StringRowJsonCodec.encode(
                                 answers.stream().map(CallLookupResponse::row).toList())));
     }
 
@@ -49,7 +49,7 @@ public final class CallLocator {
      * stage never fails: a missing response is included as {@code SILENT}.
      */
     CompletionStage<List<CallLookupResponse>> ask(CallLookupRequest question) {
-        byte[] payload = RpcRowCodec.encode(List.of(question.row()));
+        byte[] payload = StringRowJsonCodec.encode(List.of(question.row()));
         List<CompletionStage<List<CallLookupResponse>>> nodes = new ArrayList<>();
         ClusterStatus now = status.get();
         for (Peer node : now.peers()) {
@@ -61,7 +61,7 @@ public final class CallLocator {
                     node.id().equals(now.self())
                             ? queryLocalBridges(question)
                             : rpc.call(node.id(), SUBJECT, payload)
-                                    .thenApply(rows -> RpcRowCodec.decode(rows).stream()
+                                    .thenApply(rows -> StringRowJsonCodec.decode(rows).stream()
                                             .map(CallLookupResponse::of)
                                             .toList())
                                     .exceptionally(silent ->

@@ -3,7 +3,7 @@ package org.trestle.node.web.join;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import org.trestle.xmpp.feature.calls.space.SpaceField;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.XmlWriter;
@@ -42,8 +42,8 @@ record CallLookupRequest(String call, String passcode, String guest) {
      * @throws IllegalArgumentException with a message for the client, if the input is invalid
      */
     static CallLookupRequest of(Map<String, List<String>> fields, String guest) {
-        String call =
-                SPACE.matcher(SpaceField.asciiDigits(field(fields, "call"))).replaceAll("");
+        String call = SPACE.matcher(MeetingSpaceField.asciiDigits(field(fields, "call")))
+                .replaceAll("");
         if (!ID.matcher(call).matches()) {
             throw new IllegalArgumentException(
                     "\"call\" must be a call ID: 1 to 64 ASCII letters, digits, dots, hyphens or underscores");

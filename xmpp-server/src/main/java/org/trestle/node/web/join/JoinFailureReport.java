@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  *
  * @param description the description for the log
  */
-record JoinFailureReport(SupportReference number, String description) {
+record JoinFailureReport(ErrorReferenceNumber number, String description) {
     /** The path to which the page posts the report. */
     static final String PATH = "/api/join/trouble";
 
@@ -44,7 +44,7 @@ record JoinFailureReport(SupportReference number, String description) {
             throw new IllegalArgumentException("\"code\" must be a number");
         }
         return new JoinFailureReport(
-                new SupportReference(CallLookupRequest.field(fields, "case")),
+                new ErrorReferenceNumber(CallLookupRequest.field(fields, "case")),
                 cause.equals("relay") ? known + " " + (code.isEmpty() ? "unknown" : code) : known);
     }
 }

@@ -3,7 +3,7 @@ package org.trestle.node.web.join;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.trestle.auth.attempts.AttemptLimits;
-import org.trestle.auth.attempts.FailureRate;
+import org.trestle.auth.attempts.LoginFailureRateLimit;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.net.peer.ConnectionPeer;
 
@@ -13,16 +13,16 @@ import org.trestle.net.peer.ConnectionPeer;
  */
 final class JoinRateLimiter {
     /** The limit per address for requests with a wrong call ID or passcode. */
-    static final FailureRate FAILED_PER_ADDRESS = new FailureRate(20, Duration.ofSeconds(30));
+    static final LoginFailureRateLimit FAILED_PER_ADDRESS = new LoginFailureRateLimit(20, Duration.ofSeconds(30));
 
     /** The limit per address for all requests, including successful ones, each of which creates an account. */
-    static final FailureRate TOTAL_PER_ADDRESS = new FailureRate(200, Duration.ofSeconds(10));
+    static final LoginFailureRateLimit TOTAL_PER_ADDRESS = new LoginFailureRateLimit(200, Duration.ofSeconds(10));
 
     /**
      * The rate limit for new guest accounts through one edge proxy. It is needed because a compromised edge could evade
      * the per-address limits by reporting false client addresses.
      */
-    static final FailureRate GUESTS_PER_EDGE = new FailureRate(2000, Duration.ofMillis(100));
+    static final LoginFailureRateLimit GUESTS_PER_EDGE = new LoginFailureRateLimit(2000, Duration.ofMillis(100));
 
     private static final int MAX_TRACKED_ADDRESSES = 50_000;
 
@@ -31,7 +31,7 @@ final class JoinRateLimiter {
 
     JoinRateLimiter(LongSupplier nanoTime) {
         // There is no global limit, so that requests from other addresses cannot lock a guest out.
-        FailureRate unlimited = new FailureRate(Integer.MAX_VALUE, Duration.ofNanos(1));
+        LoginFailureRateLimit unlimited = new LoginFailureRateLimit(Integer.MAX_VALUE, Duration.ofNanos(1));
         this.guestsPerEdge = new LoginRateLimiter(
                 new AttemptLimits(unlimited, GUESTS_PER_EDGE, unlimited, MAX_TRACKED_ADDRESSES), nanoTime);
         this.attempts = new LoginRateLimiter(

@@ -21,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.attempts.LoginRateLimiter;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.web.body.JsonResponses;
 import org.trestle.node.web.body.JsonRoute;
 import org.trestle.node.web.body.RequestBodyParser;
@@ -32,7 +32,7 @@ import org.trestle.xmpp.feature.calls.live.AdmissionResult.Denied;
 import org.trestle.xmpp.feature.calls.live.CallAdmission;
 import org.trestle.xmpp.feature.calls.live.CallAdmission.JoinCredentials;
 import org.trestle.xmpp.feature.calls.space.GuestPolicy;
-import org.trestle.xmpp.feature.calls.space.Space;
+import org.trestle.xmpp.feature.calls.space.MeetingSpace;
 
 /**
  * Serves {@code /api/join}, which admits a guest to a space, or to a call on a third-party bridge, and creates a guest
@@ -56,7 +56,7 @@ public final class JoinRoute implements JsonRoute {
     private final CallAdmission admission;
     private final Supplier<@Nullable String> domain;
     private final Accounts accounts;
-    private final FailoverHosts others;
+    private final BrowserFailoverHosts others;
     private final Supplier<Instant> clock;
     private final JoinRateLimiter limits;
     private final SecureRandom random = new SecureRandom();
@@ -67,7 +67,7 @@ public final class JoinRoute implements JsonRoute {
             CallAdmission admission,
             Supplier<@Nullable String> domain,
             Accounts accounts,
-            FailoverHosts others,
+            BrowserFailoverHosts others,
             Supplier<Instant> clock,
             LongSupplier nanoTime) {
         this.search = search;
@@ -90,7 +90,7 @@ public final class JoinRoute implements JsonRoute {
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         if (request.path().equals(POLICY) || request.path().equals(INVITED)) {
             if (!request.method().equals("GET") && !request.method().equals("HEAD")) {
                 return HttpRoute.now(JsonResponses.wrongMethod(request.method(), "GET"));
@@ -115,7 +115,7 @@ public final class JoinRoute implements JsonRoute {
         return String.format(Locale.ROOT, "guest%012d", random.nextLong(GUEST_ID_BOUND));
     }
 
-    private HttpAnswer logFailureReport(HttpRequest request, JoinFailureReport report) {
+    private HttpRouteResponse logFailureReport(HttpRequest request, JoinFailureReport report) {
         if (!limits.begin(request.peer()).tryAcquire(JoinFailureReport.PATH)) {
             return rateLimited(request, report.number());
         }
@@ -123,8 +123,8 @@ public final class JoinRoute implements JsonRoute {
         return JsonResponses.of(HttpResponseStatus.OK, json -> json.writeBooleanField("success", true));
     }
 
-    private CompletionStage<HttpAnswer> join(HttpRequest request, Map<String, List<String>> fields) {
-        SupportReference number = SupportReference.next(random);
+    private CompletionStage<HttpRouteResponse> join(HttpRequest request, Map<String, List<String>> fields) {
+        ErrorReferenceNumber number = ErrorReferenceNumber.next(random);
         LoginRateLimiter.Attempt attempt = limits.begin(request.peer());
         if (!attempt.tryAcquire(JOIN)) {
             return HttpRoute.now(rateLimited(request, number));
@@ -132,7 +132,7 @@ public final class JoinRoute implements JsonRoute {
         CallLookupRequest lookup = CallLookupRequest.of(fields, guest());
         JoinCredentials credentials =
                 new JoinCredentials(lookup.call(), lookup.passcode(), CallLookupRequest.field(fields, "secret"));
-        Space space = admission.find(credentials);
+        MeetingSpace space = admission.find(credentials);
         String objection = space == null ? null : admission.objection(space, credentials, null);
         if (space != null && objection == null) {
             return joinSpace(request, number, space, lookup.guest() + "@" + domain.get());
@@ -167,8 +167,8 @@ public final class JoinRoute implements JsonRoute {
         });
     }
 
-    private CompletionStage<HttpAnswer> joinSpace(
-            HttpRequest request, SupportReference number, Space space, String guest) {
+    private CompletionStage<HttpRouteResponse> joinSpace(
+            HttpRequest request, ErrorReferenceNumber number, MeetingSpace space, String guest) {
         return admission.admit(space, guest).thenCompose(result -> {
             if (result instanceof Admitted admitted) {
                 return createGuest(request, number, guest, admitted.jid(), admitted.name(), admitted);
@@ -187,9 +187,9 @@ public final class JoinRoute implements JsonRoute {
      *
      * @param admitted the guest's admission to a space; null for a call on a third-party bridge
      */
-    private CompletionStage<HttpAnswer> createGuest(
+    private CompletionStage<HttpRouteResponse> createGuest(
             HttpRequest request,
-            SupportReference number,
+            ErrorReferenceNumber number,
             String guest,
             String call,
             String name,
@@ -241,7 +241,7 @@ public final class JoinRoute implements JsonRoute {
      * Returns the options that the join page needs: whether guests may enter a call ID, whether to offer sign-in, the
      * XMPP domain, and the failover hosts.
      */
-    private HttpAnswer policy(HttpRequest request) {
+    private HttpRouteResponse policy(HttpRequest request) {
         GuestPolicy policy = admission.policy();
         return JsonResponses.of(HttpResponseStatus.OK, json -> {
             json.writeBooleanField("success", true);
@@ -253,14 +253,14 @@ public final class JoinRoute implements JsonRoute {
     }
 
     /** Redirects a guest link in the format of Cisco Meeting Server to the join page. */
-    private static HttpAnswer redirectInvitation(HttpRequest request) {
+    private static HttpRouteResponse redirectInvitation(HttpRequest request) {
         String id = request.parameter("id");
         String secret = request.parameter("secret");
         String target = "/join";
         if (id != null && LINK_PART.matcher(id).matches() && !id.startsWith(".")) {
             target += "/" + id + (secret != null && LINK_PART.matcher(secret).matches() ? "?secret=" + secret : "");
         }
-        return HttpAnswer.empty(HttpResponseStatus.FOUND).with(HttpHeaderNames.LOCATION, target);
+        return HttpRouteResponse.empty(HttpResponseStatus.FOUND).with(HttpHeaderNames.LOCATION, target);
     }
 
     private static String peer(HttpRequest request) {
@@ -271,7 +271,7 @@ public final class JoinRoute implements JsonRoute {
      * Logs and refuses a request that exceeds the rate limit. It uses its own log statement because logging is rate
      * limited per statement. A flood of such requests then cannot suppress the log lines of other refusals.
      */
-    private static HttpAnswer rateLimited(HttpRequest request, SupportReference number) {
+    private static HttpRouteResponse rateLimited(HttpRequest request, ErrorReferenceNumber number) {
         LOG.warn(
                 "join case={} peer={} refused: it has asked more often than the rate limit per address allows",
                 number,
@@ -279,13 +279,13 @@ public final class JoinRoute implements JsonRoute {
         return response(number, JoinRejection.TOO_OFTEN);
     }
 
-    private static HttpAnswer refuse(
-            HttpRequest request, SupportReference number, JoinRejection refusal, String reason) {
+    private static HttpRouteResponse refuse(
+            HttpRequest request, ErrorReferenceNumber number, JoinRejection refusal, String reason) {
         LOG.warn("join case={} peer={} refused: {}", number, peer(request), reason);
         return response(number, refusal);
     }
 
-    private static HttpAnswer response(SupportReference number, JoinRejection refusal) {
+    private static HttpRouteResponse response(ErrorReferenceNumber number, JoinRejection refusal) {
         return JsonResponses.of(refusal.status(), json -> {
             json.writeBooleanField("success", false);
             json.writeStringField("case", number.toString());

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.cluster.api.Tables;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.web.body.JsonResponses;
 import org.trestle.xmpp.stream.LoginListener;
@@ -78,10 +78,10 @@ public final class AdminAuthenticator {
     }
 
     /** Runs {@code then} if the caller has the required permission, and returns an error response otherwise. */
-    public CompletionStage<HttpAnswer> authorize(
+    public CompletionStage<HttpRouteResponse> authorize(
             HttpRequest request,
             ConsoleCommand.Permission needed,
-            Function<AdminPrincipal, CompletionStage<HttpAnswer>> then) {
+            Function<AdminPrincipal, CompletionStage<HttpRouteResponse>> then) {
         return authorize(request, needed, "log in as an administrator", then);
     }
 
@@ -90,11 +90,11 @@ public final class AdminAuthenticator {
      *
      * @param missingCredentialsMessage the error message for a request without credentials
      */
-    public CompletionStage<HttpAnswer> authorize(
+    public CompletionStage<HttpRouteResponse> authorize(
             HttpRequest request,
             ConsoleCommand.Permission needed,
             String missingCredentialsMessage,
-            Function<AdminPrincipal, CompletionStage<HttpAnswer>> then) {
+            Function<AdminPrincipal, CompletionStage<HttpRouteResponse>> then) {
         String authorization = request.header(HttpHeaderNames.AUTHORIZATION);
         String token = authorization == null ? token(request) : null;
         if (authorization == null && token == null) {
@@ -103,7 +103,7 @@ public final class AdminAuthenticator {
         if (CsrfGuard.isCrossSite(request, token != null)) {
             return HttpRoute.now(crossSiteError());
         }
-        Function<AdminPrincipal, CompletionStage<HttpAnswer>> admitted = caller -> {
+        Function<AdminPrincipal, CompletionStage<HttpRouteResponse>> admitted = caller -> {
             request.reserve().run();
             return caller.right().covers(needed) ? then.apply(caller) : HttpRoute.now(readOnlyError(caller));
         };
@@ -121,11 +121,11 @@ public final class AdminAuthenticator {
                 : check(request, credentials[0], credentials[1], admitted);
     }
 
-    private CompletionStage<HttpAnswer> check(
+    private CompletionStage<HttpRouteResponse> check(
             HttpRequest request,
             String user,
             String password,
-            Function<AdminPrincipal, CompletionStage<HttpAnswer>> then) {
+            Function<AdminPrincipal, CompletionStage<HttpRouteResponse>> then) {
         return passwords.check(request, user, password, errors, account -> {
             AdminPrincipal caller = callers.find(account);
             return caller != null
@@ -137,7 +137,7 @@ public final class AdminAuthenticator {
         });
     }
 
-    private HttpAnswer readOnlyError(AdminPrincipal caller) {
+    private HttpRouteResponse readOnlyError(AdminPrincipal caller) {
         return errors.error(
                 HttpResponseStatus.FORBIDDEN,
                 caller.name() + " has read-only access and cannot make changes or see secrets: its role is "
@@ -161,7 +161,7 @@ public final class AdminAuthenticator {
     }
 
     /** Starts a session and sets its cookie in the response. */
-    CompletionStage<HttpAnswer> logIn(HttpRequest request, String user, String password) {
+    CompletionStage<HttpRouteResponse> logIn(HttpRequest request, String user, String password) {
         if (CsrfGuard.isCrossSite(request, false)) {
             return HttpRoute.now(crossSiteError());
         }
@@ -195,7 +195,7 @@ public final class AdminAuthenticator {
     }
 
     /** Ends the request's session, if there is one. */
-    CompletionStage<HttpAnswer> logOut(HttpRequest request) {
+    CompletionStage<HttpRouteResponse> logOut(HttpRequest request) {
         String token = token(request);
         if (token == null) {
             return HttpRoute.now(loggedOut(request));
@@ -206,7 +206,7 @@ public final class AdminAuthenticator {
                         .handle((done, failed) -> failed == null ? loggedOut(request) : logoutNotCommitted(request));
     }
 
-    private static HttpAnswer loggedOut(HttpRequest request) {
+    private static HttpRouteResponse loggedOut(HttpRequest request) {
         return JsonResponses.of(HttpResponseStatus.OK, json -> json.writeBooleanField("success", true))
                 .with(HttpHeaderNames.SET_COOKIE, cookie(request, "", Duration.ZERO));
     }
@@ -215,7 +215,7 @@ public final class AdminAuthenticator {
      * Returns the error response for a logout that the cluster could not commit. The response clears the browser's
      * cookie, but the session remains valid for anyone who has a copy of that cookie.
      */
-    private HttpAnswer logoutNotCommitted(HttpRequest request) {
+    private HttpRouteResponse logoutNotCommitted(HttpRequest request) {
         return errors.error(
                         HttpResponseStatus.SERVICE_UNAVAILABLE,
                         "this browser is logged out, but the cluster could not record the logout; the "
@@ -235,7 +235,7 @@ public final class AdminAuthenticator {
                 : callers.find(session.jid());
     }
 
-    private HttpAnswer crossSiteError() {
+    private HttpRouteResponse crossSiteError() {
         return errors.error(
                 HttpResponseStatus.FORBIDDEN,
                 "this may be a cross-site request; scripts must add the header \"X-Trestle: 1\"");

@@ -19,9 +19,9 @@ import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslStep;
 import org.trestle.auth.scram.ChannelBindings;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stream.LoginListener;
 
@@ -59,12 +59,12 @@ final class HttpPasswordVerifier {
      * without a domain refers to the operator account of that name if there is one, and otherwise to a user of the
      * primary domain.
      */
-    CompletionStage<HttpAnswer> check(
+    CompletionStage<HttpRouteResponse> check(
             HttpRequest request,
             String user,
             String password,
             ErrorFormat errors,
-            Function<String, CompletionStage<HttpAnswer>> then) {
+            Function<String, CompletionStage<HttpRouteResponse>> then) {
         Jid jid = Jid.parse(user);
         String local = jid == null || jid.local() == null ? user : jid.local();
         String accountDomain = jid == null || jid.local() == null ? accountDomain(user) : jid.domain();
@@ -104,7 +104,7 @@ final class HttpPasswordVerifier {
         return fresh;
     }
 
-    private HttpAnswer refused(HttpRequest request, SaslStep step, ErrorFormat errors) {
+    private HttpRouteResponse refused(HttpRequest request, SaslStep step, ErrorFormat errors) {
         if (!(step instanceof SaslStep.Failure failure)) {
             return unauthorized(request, errors, "the user name or the password is wrong");
         }
@@ -123,8 +123,8 @@ final class HttpPasswordVerifier {
      * Returns a 401 response. The WWW-Authenticate header is omitted for Trestle's own pages, which have a login form,
      * because it would make the browser open a password dialog.
      */
-    static HttpAnswer unauthorized(HttpRequest request, ErrorFormat errors, String message) {
-        HttpAnswer answer = errors.error(HttpResponseStatus.UNAUTHORIZED, message);
+    static HttpRouteResponse unauthorized(HttpRequest request, ErrorFormat errors, String message) {
+        HttpRouteResponse answer = errors.error(HttpResponseStatus.UNAUTHORIZED, message);
         return request.header(CsrfGuard.CSRF_HEADER) != null
                 ? answer
                 : answer.with(HttpHeaderNames.WWW_AUTHENTICATE, "Basic realm=\"Trestle\", charset=\"UTF-8\"");

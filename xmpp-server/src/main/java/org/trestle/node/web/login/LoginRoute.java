@@ -4,9 +4,9 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.web.body.JsonResponses;
 import org.trestle.node.web.body.JsonRoute;
@@ -35,7 +35,7 @@ public final class LoginRoute implements JsonRoute {
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         boolean login = request.path().equals(LOGIN);
         if (request.method().equals("POST")) {
             return login ? logIn(request) : administrators.logOut(request);
@@ -50,7 +50,7 @@ public final class LoginRoute implements JsonRoute {
         return HttpRoute.now(JsonResponses.wrongMethod(request.method(), login ? "GET, POST" : "POST"));
     }
 
-    private CompletionStage<HttpAnswer> logIn(HttpRequest request) {
+    private CompletionStage<HttpRouteResponse> logIn(HttpRequest request) {
         Map<String, List<String>> fields;
         try {
             fields = RequestBodyParser.of(request);

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRouteResponse;
 
 /** A static file with its response headers. It is compressed once, when it is loaded. */
 final class PageFile {
@@ -53,10 +53,10 @@ final class PageFile {
         this.tag = "W/\"" + HexFormat.of().formatHex(Arrays.copyOf(sha256(content), ETAG_BYTES)) + "\"";
     }
 
-    HttpAnswer answer(HttpRequest request) {
+    HttpRouteResponse answer(HttpRequest request) {
         String known = request.header(HttpHeaderNames.IF_NONE_MATCH);
         if (known != null && (known.trim().equals("*") || known.contains(tag.substring(2)))) {
-            return withCacheHeaders(HttpAnswer.empty(HttpResponseStatus.NOT_MODIFIED));
+            return withCacheHeaders(HttpRouteResponse.empty(HttpResponseStatus.NOT_MODIFIED));
         }
         return fullResponse(request, POLICY);
     }
@@ -67,7 +67,7 @@ final class PageFile {
      *
      * @param others additional {@code connect-src} sources, such as {@code wss://xmpp2.example.com:8443}
      */
-    HttpAnswer answer(HttpRequest request, List<String> others) {
+    HttpRouteResponse answer(HttpRequest request, List<String> others) {
         return fullResponse(
                 request,
                 POLICY.replace(
@@ -78,9 +78,10 @@ final class PageFile {
                                         others.stream().map(each -> " " + each).toList())));
     }
 
-    private HttpAnswer fullResponse(HttpRequest request, String policy) {
+    private HttpRouteResponse fullResponse(HttpRequest request, String policy) {
         boolean packed = acceptsGzip(request.header(HttpHeaderNames.ACCEPT_ENCODING));
-        HttpAnswer answer = withCacheHeaders(HttpAnswer.of(HttpResponseStatus.OK, type, packed ? compressed : plain))
+        HttpRouteResponse answer = withCacheHeaders(
+                        HttpRouteResponse.of(HttpResponseStatus.OK, type, packed ? compressed : plain))
                 .with("content-security-policy", policy)
                 .with("referrer-policy", "no-referrer")
                 .with("cross-origin-opener-policy", "same-origin");
@@ -88,7 +89,7 @@ final class PageFile {
     }
 
     /** Makes browsers revalidate on every use, so that they never mix old and new files after an upgrade. */
-    private HttpAnswer withCacheHeaders(HttpAnswer answer) {
+    private HttpRouteResponse withCacheHeaders(HttpRouteResponse answer) {
         return answer.with(HttpHeaderNames.ETAG, tag)
                 .with(HttpHeaderNames.CACHE_CONTROL, "no-cache")
                 .with(HttpHeaderNames.VARY, "accept-encoding");

@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.web.body.LazyDocument;
-import org.trestle.node.web.join.FailoverHosts;
+import org.trestle.node.web.body.LazyCachedResponseBody;
+import org.trestle.node.web.join.BrowserFailoverHosts;
 
 /** Serves the web pages and their assets. */
 public final class PageRoute implements HttpRoute {
@@ -22,8 +22,8 @@ public final class PageRoute implements HttpRoute {
     private static final String COMMANDS = "/commands.json";
 
     private final PageFiles files;
-    private final LazyDocument<PageFile> commands;
-    private final FailoverHosts others;
+    private final LazyCachedResponseBody<PageFile> commands;
+    private final BrowserFailoverHosts others;
 
     /**
      * Creates the route.
@@ -31,10 +31,10 @@ public final class PageRoute implements HttpRoute {
      * @param commands the console commands, which the web pages can also run
      * @param others the other nodes to which a browser in a call can fail over
      */
-    public PageRoute(PageFiles files, List<ConsoleCommand<?>> commands, FailoverHosts others) {
+    public PageRoute(PageFiles files, List<ConsoleCommand<?>> commands, BrowserFailoverHosts others) {
         this.others = others;
         this.files = files;
-        this.commands = new LazyDocument<>(() -> new PageFile(
+        this.commands = new LazyCachedResponseBody<>(() -> new PageFile(
                 COMMANDS, new CommandDispatcher(commands).helpJson().getBytes(StandardCharsets.UTF_8)));
     }
 
@@ -51,10 +51,10 @@ public final class PageRoute implements HttpRoute {
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         if (!request.method().equals("GET") && !request.method().equals("HEAD")) {
             return HttpRoute.now(
-                    HttpAnswer.refusal(HttpResponseStatus.METHOD_NOT_ALLOWED, "pages support only GET and HEAD")
+                    HttpRouteResponse.refusal(HttpResponseStatus.METHOD_NOT_ALLOWED, "pages support only GET and HEAD")
                             .with(HttpHeaderNames.ALLOW, "GET, HEAD"));
         }
         String page = page(request.path());

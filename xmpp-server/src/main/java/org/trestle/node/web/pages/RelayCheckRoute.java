@@ -8,16 +8,16 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.turn.ClusterRelays;
-import org.trestle.node.turn.RelayAnnouncement;
+import org.trestle.node.turn.AdvertisedRelayStatus;
+import org.trestle.node.turn.ClusterRelayRegistry;
 import org.trestle.node.web.body.JsonResponses;
 import org.trestle.node.web.body.JsonRoute;
 import org.trestle.node.web.login.AdminAuthenticator;
-import org.trestle.xmpp.feature.ExternalServices;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 
 /**
  * Serves {@code /api/relays}: the URLs of every relay for each transport, and a short-lived credential for the relay
@@ -28,7 +28,7 @@ public final class RelayCheckRoute implements JsonRoute {
     /** The user name that appears in the relays' statistics and refusals. */
     private static final String USER_NAME = "relay-check";
 
-    private final ClusterRelays relays;
+    private final ClusterRelayRegistry relays;
     private final AdminAuthenticator administrators;
     private final boolean open;
     private final Predicate<InetAddress> outside;
@@ -39,7 +39,10 @@ public final class RelayCheckRoute implements JsonRoute {
      *     ports
      */
     public RelayCheckRoute(
-            ClusterRelays relays, AdminAuthenticator administrators, boolean open, Predicate<InetAddress> outside) {
+            ClusterRelayRegistry relays,
+            AdminAuthenticator administrators,
+            boolean open,
+            Predicate<InetAddress> outside) {
         this.outside = outside;
         this.relays = relays;
         this.administrators = administrators;
@@ -52,7 +55,7 @@ public final class RelayCheckRoute implements JsonRoute {
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         if (!request.method().equals("GET")) {
             return HttpRoute.now(JsonResponses.wrongMethod(request.method(), "GET"));
         }
@@ -62,8 +65,8 @@ public final class RelayCheckRoute implements JsonRoute {
                         request, ConsoleCommand.Permission.LOOK, caller -> HttpRoute.now(listRelays(request)));
     }
 
-    private HttpAnswer listRelays(HttpRequest request) {
-        ExternalServices.Login login = relays.login(USER_NAME, LIFETIME);
+    private HttpRouteResponse listRelays(HttpRequest request) {
+        ExtDiscoServiceProvider.Login login = relays.login(USER_NAME, LIFETIME);
         if (login == null) {
             return JsonResponses.error(
                     HttpResponseStatus.SERVICE_UNAVAILABLE,
@@ -79,7 +82,7 @@ public final class RelayCheckRoute implements JsonRoute {
             json.writeStringField("username", login.username());
             json.writeStringField("credential", login.password());
             json.writeArrayFieldStart("relays");
-            for (ClusterRelays.KnownRelay known : relays.all()) {
+            for (ClusterRelayRegistry.KnownRelay known : relays.all()) {
                 // Relays on nodes that are down are included, so that the check reports them as unreachable.
                 relay(json, known.relay());
             }
@@ -87,7 +90,7 @@ public final class RelayCheckRoute implements JsonRoute {
         });
     }
 
-    private static void relay(JsonGenerator json, RelayAnnouncement relay) throws IOException {
+    private static void relay(JsonGenerator json, AdvertisedRelayStatus relay) throws IOException {
         json.writeStartObject();
         json.writeStringField("host", relay.host());
         json.writeStringField(

@@ -1,6 +1,6 @@
 package org.trestle.node.web.v1;
 
-import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
 import org.trestle.node.diagnostics.alarms.AlarmCollector.ReportedAlarm;
@@ -17,7 +17,7 @@ final class AlarmsResource {
         this.alarms = alarms;
     }
 
-    HttpAnswer list(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+    HttpRouteResponse list(ApiV1Request request) throws ApiV1Exception, ConsoleException {
         return XmlResponses.ok(request.list(
                 "alarms", alarms.now(), reported -> reported.active().alarm().type(), AlarmsResource::element));
     }

@@ -4,11 +4,11 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
-import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
-import org.trestle.xmpp.feature.calls.space.SpaceException;
-import org.trestle.xmpp.feature.calls.space.SpaceField;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceException;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
 import org.trestle.xmpp.xml.Element;
 
 /** An error that is returned as a {@code failureDetails} element. */
@@ -79,7 +79,7 @@ final class ApiV1Exception extends Exception {
 
     /** Converts the exception with which {@code operation} failed into an API error. */
     static ApiV1Exception of(ConsoleException refused, ApiV1Operation operation) {
-        if (refused.getCause() instanceof SpaceException cause) {
+        if (refused.getCause() instanceof MeetingSpaceException cause) {
             return of(cause, operation);
         }
         String message = String.valueOf(refused.getMessage());
@@ -95,11 +95,12 @@ final class ApiV1Exception extends Exception {
                         message);
     }
 
-    private static ApiV1Exception of(SpaceException refused, ApiV1Operation operation) {
+    private static ApiV1Exception of(MeetingSpaceException refused, ApiV1Operation operation) {
         String message = String.valueOf(refused.getMessage());
         String field = refused.field();
         if (field != null && refused.category() == ErrorCategory.CONFLICT) {
-            String error = field.equals(SpaceField.CALL_ID.apiName()) ? "duplicateCoSpaceId" : "duplicateCoSpaceUri";
+            String error =
+                    field.equals(MeetingSpaceField.CALL_ID.apiName()) ? "duplicateCoSpaceId" : "duplicateCoSpaceUri";
             return of(HttpResponseStatus.BAD_REQUEST, error, message);
         }
         if (field != null) {
@@ -109,7 +110,7 @@ final class ApiV1Exception extends Exception {
             case MISSING ->
                 missing(
                         operation == ApiV1Operation.UPDATE_SPACE || operation == ApiV1Operation.DELETE_SPACE
-                                ? SpacesResource.MISSING
+                                ? MeetingSpacesResource.MISSING
                                 : CallsResource.MISSING,
                         message);
             case BUSY -> operation(HttpResponseStatus.SERVICE_UNAVAILABLE, message);
@@ -126,8 +127,8 @@ final class ApiV1Exception extends Exception {
      * Returns the HTTP response for this error. Its body is a {@code failureDetails} element that contains the error's
      * identifying element, followed by the description.
      */
-    HttpAnswer answer() {
-        HttpAnswer answer = XmlResponses.answer(
+    HttpRouteResponse answer() {
+        HttpRouteResponse answer = XmlResponses.answer(
                 status,
                 XmlResponses.of("failureDetails")
                         .child(detail.build())

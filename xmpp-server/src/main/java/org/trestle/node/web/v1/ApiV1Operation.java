@@ -7,18 +7,18 @@ import java.util.stream.Stream;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.turn.external.ExternalTurnServer;
 import org.trestle.xmpp.feature.calls.space.GuestPolicy;
-import org.trestle.xmpp.feature.calls.space.SpaceField;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
 
 /** The operations of {@code /api/v1}. Routing, the OpenAPI document and the reference page are derived from them. */
 public enum ApiV1Operation {
     LIST_SPACES("GET", "coSpaces", "lists the spaces; the filter matches the name, URIs and call ID", paging()),
-    CREATE_SPACE("POST", "coSpaces", "adds a space", spaceFields(SpacesResource.REQUIRE_CALL_ID)),
+    CREATE_SPACE("POST", "coSpaces", "adds a space", spaceFields(MeetingSpacesResource.REQUIRE_CALL_ID)),
     GET_SPACE("GET", "coSpaces/{id}", "shows a space; audit accounts do not receive its passcode and secret"),
     UPDATE_SPACE(
             "PUT",
             "coSpaces/{id}",
             "changes a space",
-            spaceFields(SpacesResource.REQUIRE_CALL_ID, SpacesResource.REGENERATE_SECRET)),
+            spaceFields(MeetingSpacesResource.REQUIRE_CALL_ID, MeetingSpacesResource.REGENERATE_SECRET)),
     DELETE_SPACE("DELETE", "coSpaces/{id}", "deletes a space and ends its call"),
 
     LIST_CALLS("GET", "calls", "lists the live calls; the filter matches the name", paging(CallsResource.SPACE_FILTER)),
@@ -85,7 +85,8 @@ public enum ApiV1Operation {
     }
 
     private static List<String> spaceFields(String... flags) {
-        return Stream.concat(Arrays.stream(SpaceField.values()).map(SpaceField::apiName), Stream.of(flags))
+        return Stream.concat(
+                        Arrays.stream(MeetingSpaceField.values()).map(MeetingSpaceField::apiName), Stream.of(flags))
                 .toList();
     }
 

@@ -10,14 +10,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.spaces.SpaceServices;
+import org.trestle.node.spaces.MeetingSpaceAndCallStores;
 import org.trestle.node.turn.external.ExternalTurnServerStore;
 import org.trestle.node.web.api.WebCommandExecutor;
 import org.trestle.node.web.login.AdminAuthenticator;
@@ -33,9 +33,9 @@ public final class ApiV1Route implements HttpRoute {
 
     private final AdminAuthenticator administrators;
     private final WebCommandExecutor executor;
-    private final SpacesResource spaces;
+    private final MeetingSpacesResource spaces;
     private final CallsResource calls;
-    private final WebBridgesResource webBridges;
+    private final CiscoWebBridgesResource webBridges;
     private final TurnServersResource turnServers;
     private final XmppConfigurationResource xmpp;
     private final AlarmsResource alarms;
@@ -43,19 +43,19 @@ public final class ApiV1Route implements HttpRoute {
     /** The dependencies of the API. */
     public record Parts(
             Cluster cluster,
-            SharedSettings settings,
+            ClusterWideSettingsStore settings,
             CallBridges callBridges,
             ExternalTurnServerStore relays,
             AlarmCollector alarms,
-            SpaceServices spaces,
+            MeetingSpaceAndCallStores spaces,
             Supplier<Instant> clock) {}
 
     public ApiV1Route(Parts dependencies, AdminAuthenticator administrators, WebCommandExecutor executor) {
         this.administrators = administrators.withErrorFormat(ApiV1Route::failure);
         this.executor = executor;
-        this.spaces = new SpacesResource(dependencies.spaces());
+        this.spaces = new MeetingSpacesResource(dependencies.spaces());
         this.calls = new CallsResource(dependencies.spaces());
-        this.webBridges = new WebBridgesResource(dependencies.spaces());
+        this.webBridges = new CiscoWebBridgesResource(dependencies.spaces());
         this.turnServers = new TurnServersResource(dependencies.relays(), dependencies.clock());
         this.xmpp = new XmppConfigurationResource(
                 dependencies.cluster(), dependencies.settings(), dependencies.callBridges());
@@ -73,16 +73,16 @@ public final class ApiV1Route implements HttpRoute {
     }
 
     @Override
-    public HttpAnswer refusal(HttpResponseStatus status, String why) {
+    public HttpRouteResponse refusal(HttpResponseStatus status, String why) {
         return failure(status, why);
     }
 
-    private static HttpAnswer failure(HttpResponseStatus status, String message) {
+    private static HttpRouteResponse failure(HttpResponseStatus status, String message) {
         return ApiV1Exception.operation(status, message).answer();
     }
 
     @Override
-    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         ConsoleCommand.Permission needed = ApiV1Operation.permission(request.method());
         return administrators.authorize(request, needed, caller -> {
             if (needed == ConsoleCommand.Permission.CHANGE) {
@@ -93,7 +93,7 @@ public final class ApiV1Route implements HttpRoute {
                         request.method(),
                         TerminalEscaper.of(request.path()));
             }
-            CompletionStage<HttpAnswer> response = executor.run(needed, () -> run(request, caller));
+            CompletionStage<HttpRouteResponse> response = executor.run(needed, () -> run(request, caller));
             return response.exceptionallyCompose(ApiV1Route::busyIfRejected);
         });
     }
@@ -102,7 +102,7 @@ public final class ApiV1Route implements HttpRoute {
      * Answers with a "busy" error if the executor has rejected the request. Any other failure is passed on as an
      * internal error, which the server logs and answers with status 500.
      */
-    private static CompletionStage<HttpAnswer> busyIfRejected(Throwable failure) {
+    private static CompletionStage<HttpRouteResponse> busyIfRejected(Throwable failure) {
         return failure instanceof RejectedExecutionException
                 ? HttpRoute.now(ApiV1Exception.busy("too many requests are running on this node; try again in a moment")
                         .answer())
@@ -110,7 +110,7 @@ public final class ApiV1Route implements HttpRoute {
     }
 
     /** Runs on the executor, because a change blocks until it is committed. */
-    private HttpAnswer run(HttpRequest request, AdminPrincipal caller) {
+    private HttpRouteResponse run(HttpRequest request, AdminPrincipal caller) {
         try {
             ApiV1Request parsed = ApiV1Request.of(request, caller);
             try {
@@ -123,7 +123,7 @@ public final class ApiV1Route implements HttpRoute {
         }
     }
 
-    private HttpAnswer dispatch(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+    private HttpRouteResponse dispatch(ApiV1Request request) throws ApiV1Exception, ConsoleException {
         return switch (request.operation()) {
             case LIST_SPACES -> spaces.list(request);
             case CREATE_SPACE -> spaces.create(request);

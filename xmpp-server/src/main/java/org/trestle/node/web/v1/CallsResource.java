@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.console.Await;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.spaces.SpaceServices;
+import org.trestle.node.spaces.MeetingSpaceAndCallStores;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
-import org.trestle.xmpp.feature.calls.space.Space;
+import org.trestle.xmpp.feature.calls.space.MeetingSpace;
 import org.trestle.xmpp.xml.Element;
 
 /** The {@code calls} resource, which shows and controls the live calls in spaces. */
@@ -23,13 +23,13 @@ final class CallsResource {
 
     private static final String NAME = "calls";
 
-    private final SpaceServices services;
+    private final MeetingSpaceAndCallStores services;
 
-    CallsResource(SpaceServices services) {
+    CallsResource(MeetingSpaceAndCallStores services) {
         this.services = services;
     }
 
-    HttpAnswer list(ApiV1Request request) throws ApiV1Exception {
+    HttpRouteResponse list(ApiV1Request request) throws ApiV1Exception {
         List<LiveCall> calls =
                 request.filtersBy("tenantFilter") ? List.of() : services.calls().list();
         if (request.filtersBy(SPACE_FILTER)) {
@@ -42,7 +42,7 @@ final class CallsResource {
                 request.list(NAME, calls, this::name, call -> summary(call).build()));
     }
 
-    HttpAnswer start(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+    HttpRouteResponse start(ApiV1Request request) throws ApiV1Exception, ConsoleException {
         String space = request.fields(Set.of()).getOrDefault(SPACE, "").strip().toLowerCase(Locale.ROOT);
         Optional<Boolean> locked = request.flag(LOCKED);
         if (space.isEmpty()) {
@@ -51,7 +51,7 @@ final class CallsResource {
         if (services.spaces().find(space) == null) {
             throw ApiV1Exception.of(
                     HttpResponseStatus.BAD_REQUEST,
-                    SpacesResource.MISSING,
+                    MeetingSpacesResource.MISSING,
                     "there is no space with this ID; GET /api/v1/coSpaces lists the IDs");
         }
         LiveCall call =
@@ -64,7 +64,7 @@ final class CallsResource {
      * Returns the details of a call. The number of call legs equals the number of participants, and no participant is
      * remote, because one bridge hosts the whole call.
      */
-    HttpAnswer get(ApiV1Request request) throws ApiV1Exception {
+    HttpRouteResponse get(ApiV1Request request) throws ApiV1Exception {
         LiveCall call = existing(request);
         long seconds =
                 Duration.between(call.started(), services.clock().instant()).toSeconds();
@@ -78,14 +78,14 @@ final class CallsResource {
                 .child(LOCKED, Boolean.toString(call.locked())));
     }
 
-    HttpAnswer update(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+    HttpRouteResponse update(ApiV1Request request) throws ApiV1Exception, ConsoleException {
         LiveCall call = existing(request);
         request.fields(Set.of());
         lock(call, request.flag(LOCKED));
         return XmlResponses.done();
     }
 
-    HttpAnswer end(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+    HttpRouteResponse end(ApiV1Request request) throws ApiV1Exception, ConsoleException {
         Await.appliedEverywhere(services.cluster(), services.calls().end(existing(request)));
         return XmlResponses.done();
     }
@@ -109,7 +109,7 @@ final class CallsResource {
      * ended the call.
      */
     private String name(LiveCall call) {
-        Space space = services.spaces().find(call.space());
+        MeetingSpace space = services.spaces().find(call.space());
         return space == null ? "" : space.displayName();
     }
 

@@ -7,7 +7,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.console.Await;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.external.ExternalTurnServer;
@@ -29,15 +29,15 @@ final class TurnServersResource {
         this.clock = clock;
     }
 
-    HttpAnswer get(ApiV1Request request) throws ApiV1Exception {
+    HttpRouteResponse get(ApiV1Request request) throws ApiV1Exception {
         return XmlResponses.ok(details(existing(request)));
     }
 
-    HttpAnswer status(ApiV1Request request) throws ApiV1Exception {
+    HttpRouteResponse status(ApiV1Request request) throws ApiV1Exception {
         return XmlResponses.ok(probe(existing(request)));
     }
 
-    HttpAnswer update(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+    HttpRouteResponse update(ApiV1Request request) throws ApiV1Exception, ConsoleException {
         ExternalTurnServer relay = existing(request);
         Map<Field, String> changes = fields(request);
         Map<Field, String> after = new EnumMap<>(Field.class);
@@ -48,7 +48,7 @@ final class TurnServersResource {
         return XmlResponses.done();
     }
 
-    HttpAnswer delete(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+    HttpRouteResponse delete(ApiV1Request request) throws ApiV1Exception, ConsoleException {
         done(relays.delete(existing(request).id()));
         return XmlResponses.done();
     }
@@ -65,7 +65,7 @@ final class TurnServersResource {
         return Await.done(change, Duration.ofSeconds(30));
     }
 
-    HttpAnswer list(ApiV1Request request) throws ApiV1Exception {
+    HttpRouteResponse list(ApiV1Request request) throws ApiV1Exception {
         return XmlResponses.ok(request.list(
                 NAME,
                 relays.list(),
@@ -73,7 +73,7 @@ final class TurnServersResource {
                 relay -> addresses(relay).build()));
     }
 
-    HttpAnswer create(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+    HttpRouteResponse create(ApiV1Request request) throws ApiV1Exception, ConsoleException {
         Map<Field, String> values = fields(request);
         values.values().removeIf(String::isEmpty);
         requireAddress(values);

@@ -2,7 +2,7 @@ package org.trestle.node.web.v1;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.XmlWriter;
 
@@ -16,22 +16,22 @@ final class XmlResponses {
         return Element.of(name, "");
     }
 
-    static HttpAnswer answer(HttpResponseStatus status, Element.Builder root) {
-        return HttpAnswer.of(status, "text/xml; charset=utf-8", HEAD + text(root.build()))
+    static HttpRouteResponse answer(HttpResponseStatus status, Element.Builder root) {
+        return HttpRouteResponse.of(status, "text/xml; charset=utf-8", HEAD + text(root.build()))
                 .with(HttpHeaderNames.CACHE_CONTROL, "no-store");
     }
 
-    static HttpAnswer ok(Element.Builder root) {
+    static HttpRouteResponse ok(Element.Builder root) {
         return answer(HttpResponseStatus.OK, root);
     }
 
     /** Returns the response to a POST. Its status is 200 rather than 201, as existing scripts expect. */
-    static HttpAnswer created(String collection, String id) {
+    static HttpRouteResponse created(String collection, String id) {
         return done().with("Location", ApiV1Route.PREFIX + collection + "/" + id);
     }
 
-    static HttpAnswer done() {
-        return HttpAnswer.of(HttpResponseStatus.OK, "text/xml; charset=utf-8", "")
+    static HttpRouteResponse done() {
+        return HttpRouteResponse.of(HttpResponseStatus.OK, "text/xml; charset=utf-8", "")
                 .with(HttpHeaderNames.CACHE_CONTROL, "no-store");
     }
 

@@ -10,10 +10,10 @@ import org.trestle.auth.callbridge.Secret;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
-import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.config.DomainName;
 import org.trestle.node.console.Await;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -30,23 +30,23 @@ final class XmppConfigurationResource {
     static final List<String> FIELDS = List.of(UNIQUE_NAME, DOMAIN, ADDRESS, SECRET);
 
     private final Cluster cluster;
-    private final SharedSettings settings;
+    private final ClusterWideSettingsStore settings;
     private final CallBridges callBridges;
 
-    XmppConfigurationResource(Cluster cluster, SharedSettings settings, CallBridges callBridges) {
+    XmppConfigurationResource(Cluster cluster, ClusterWideSettingsStore settings, CallBridges callBridges) {
         this.cluster = cluster;
         this.settings = settings;
         this.callBridges = callBridges;
     }
 
-    HttpAnswer get() {
+    HttpRouteResponse get() {
         return XmlResponses.ok(XmlResponses.of(NAME)
                 .child(UNIQUE_NAME, stored(UNIQUE_NAME))
                 .child(DOMAIN, domain())
                 .child(ADDRESS, stored(ADDRESS)));
     }
 
-    HttpAnswer update(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+    HttpRouteResponse update(ApiV1Request request) throws ApiV1Exception, ConsoleException {
         change(request.form());
         return XmlResponses.done();
     }

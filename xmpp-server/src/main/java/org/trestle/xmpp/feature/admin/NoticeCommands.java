@@ -9,7 +9,7 @@ import org.trestle.xmpp.feature.AdHocStep;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** The commands for announcements, the message of the day and the welcome message (XEP-0133 4.23 to 4.28). */
 final class NoticeCommands {
@@ -42,24 +42,30 @@ final class NoticeCommands {
                         "set-motd",
                         "Set Message of the Day",
                         managers,
-                        requester -> notice("Setting the Message of the Day", Setting.MOTD)),
+                        requester -> notice("Setting the Message of the Day", ClusterWideSetting.MOTD)),
                 new AdminCommand(
                         "edit-motd",
                         "Edit Message of the Day",
                         managers,
-                        requester -> notice("Editing the Message of the Day", Setting.MOTD)),
+                        requester -> notice("Editing the Message of the Day", ClusterWideSetting.MOTD)),
                 new AdminCommand(
-                        "delete-motd", "Delete Message of the Day", managers, requester -> without(Setting.MOTD)),
+                        "delete-motd",
+                        "Delete Message of the Day",
+                        managers,
+                        requester -> without(ClusterWideSetting.MOTD)),
                 new AdminCommand(
                         "set-welcome",
                         "Set Welcome Message",
                         managers,
-                        requester -> notice("Setting the Welcome Message", Setting.WELCOME)),
+                        requester -> notice("Setting the Welcome Message", ClusterWideSetting.WELCOME)),
                 new AdminCommand(
-                        "delete-welcome", "Delete Welcome Message", managers, requester -> without(Setting.WELCOME)));
+                        "delete-welcome",
+                        "Delete Welcome Message",
+                        managers,
+                        requester -> without(ClusterWideSetting.WELCOME)));
     }
 
-    private CompletionStage<AdHocStep> notice(String title, Setting<String> setting) {
+    private CompletionStage<AdHocStep> notice(String title, ClusterWideSetting<String> setting) {
         String now = setting.get(tables);
         return text(
                 title,
@@ -68,7 +74,7 @@ final class NoticeCommands {
                 text -> AdminForms.reported(setting.set(tables, text).thenCompose(done -> AdHocStep.done(null))));
     }
 
-    private CompletionStage<AdHocStep> without(Setting<String> setting) {
+    private CompletionStage<AdHocStep> without(ClusterWideSetting<String> setting) {
         return AdminForms.reported(setting.set(tables, null).thenCompose(done -> AdHocStep.done(null)));
     }
 

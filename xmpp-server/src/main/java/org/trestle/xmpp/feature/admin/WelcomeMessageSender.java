@@ -2,12 +2,12 @@ package org.trestle.xmpp.feature.admin;
 
 import org.trestle.auth.accounts.LastSeen;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.xml.Element;
@@ -18,7 +18,7 @@ import org.trestle.xmpp.xml.Namespaces;
  * earlier login is recorded. Logins are recorded with a short delay, so two logins within a few seconds may both
  * receive the message.
  */
-final class WelcomeMessageSender implements Directory.Listener {
+final class WelcomeMessageSender implements ClusterSessionDirectory.Listener {
     private final FeatureContext context;
     private final FeatureServices services;
 
@@ -34,7 +34,7 @@ final class WelcomeMessageSender implements Directory.Listener {
                 || !after.node().equals(services.cluster().self())) {
             return;
         }
-        String text = Setting.WELCOME.get(services.cluster().tables());
+        String text = ClusterWideSetting.WELCOME.get(services.cluster().tables());
         Endpoint session = services.endpoints().get(after.session());
         if (text != null
                 && session != null

@@ -5,8 +5,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
@@ -44,8 +44,8 @@ final class BlockListCache implements RouteHooks.Filter {
     }
 
     /** Watches the table, and calls {@code changed} for each change with the old and the new row. */
-    Subscription watch(BiConsumer<@Nullable Row, @Nullable Row> changed) {
-        Subscription subscription = tables.watch(TABLE, (before, after) -> {
+    ListenerRegistration watch(BiConsumer<@Nullable Row, @Nullable Row> changed) {
+        ListenerRegistration subscription = tables.watch(TABLE, (before, after) -> {
             refresh(after == null ? before : after);
             changed.accept(before, after);
         });

@@ -12,7 +12,7 @@ import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
-import org.trestle.xmpp.policy.CommitErrors;
+import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -101,6 +101,6 @@ final class BlockListWriter {
     }
 
     private static StanzaError unwritten(@Nullable Throwable failed) {
-        return CommitErrors.error(failed, "the cluster did not answer; try again");
+        return CommitFailureStanzaErrors.error(failed, "the cluster did not answer; try again");
     }
 }

@@ -9,7 +9,7 @@ import java.util.List;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.SubdomainService;
@@ -35,14 +35,14 @@ public final class BytestreamsFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        FileServices files = context.services().services().files();
+        FileTransferEndpoints files = context.services().services().files();
         SubdomainService.install(
                 context,
                 "proxy",
                 NAMESPACE,
                 () -> files.bytestreams() == null ? null : DESCRIPTION,
                 (request, account) -> {
-                    FileServices.Bytestreams proxy = files.bytestreams();
+                    FileTransferEndpoints.Bytestreams proxy = files.bytestreams();
                     Jid sender = request.iq().from();
                     if (proxy == null || sender == null || !request.element().is("query", NAMESPACE)) {
                         request.refuse(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
@@ -54,7 +54,7 @@ public final class BytestreamsFeature implements Feature {
                 });
     }
 
-    private static void answerAddress(IqRequest request, FileServices.StreamHost address) {
+    private static void answerAddress(IqRequest request, FileTransferEndpoints.StreamHost address) {
         request.answer(Element.of("query", NAMESPACE)
                 .attribute("sid", request.element().attribute("sid"))
                 .child(Element.of("streamhost", NAMESPACE)
@@ -65,7 +65,7 @@ public final class BytestreamsFeature implements Feature {
                 .build());
     }
 
-    private static void activate(FileServices.Bytestreams proxy, IqRequest request, BareJid account) {
+    private static void activate(FileTransferEndpoints.Bytestreams proxy, IqRequest request, BareJid account) {
         String sid = request.element().attribute("sid");
         Element activate = request.element().child("activate", NAMESPACE);
         Jid target = activate == null ? null : Jid.parse(activate.text().strip());

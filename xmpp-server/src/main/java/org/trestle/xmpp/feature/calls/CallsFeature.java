@@ -31,7 +31,7 @@ public final class CallsFeature implements Feature {
     public void install(FeatureContext context) {
         FeatureServices services = context.services();
         SecureRandom random = new SecureRandom();
-        SpaceHostHandler hosts = new SpaceHostHandler(services, random);
+        CallBridgeRequestHandler hosts = new CallBridgeRequestHandler(services, random);
         context.iq(Iq.Type.SET, "host", NAMESPACE, IqHandlerScope.SERVER, hosts::heartbeat);
         context.iq(Iq.Type.SET, "report", NAMESPACE, IqHandlerScope.SERVER, hosts::report);
         context.iq(Iq.Type.SET, "moderate", NAMESPACE, IqHandlerScope.SERVER, hosts::moderate);

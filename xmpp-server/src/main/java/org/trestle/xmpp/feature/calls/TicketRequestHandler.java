@@ -6,7 +6,7 @@ import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.attempts.AttemptLimits;
-import org.trestle.auth.attempts.FailureRate;
+import org.trestle.auth.attempts.LoginFailureRateLimit;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqHandler;
@@ -14,7 +14,7 @@ import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.calls.live.AdmissionResult;
 import org.trestle.xmpp.feature.calls.live.CallAdmission;
 import org.trestle.xmpp.feature.calls.live.CallAdmission.JoinCredentials;
-import org.trestle.xmpp.feature.calls.space.Space;
+import org.trestle.xmpp.feature.calls.space.MeetingSpace;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -27,8 +27,10 @@ import org.trestle.xmpp.xml.Element;
  */
 final class TicketRequestHandler implements IqHandler {
     private static final Logger log = LoggerFactory.getLogger(TicketRequestHandler.class);
-    private static final FailureRate WRONG_PER_ACCOUNT = new FailureRate(20, Duration.ofSeconds(30));
-    private static final FailureRate TOTAL_PER_ACCOUNT = new FailureRate(100, Duration.ofMillis(250));
+    private static final LoginFailureRateLimit WRONG_PER_ACCOUNT =
+            new LoginFailureRateLimit(20, Duration.ofSeconds(30));
+    private static final LoginFailureRateLimit TOTAL_PER_ACCOUNT =
+            new LoginFailureRateLimit(100, Duration.ofMillis(250));
     private static final int MAX_TRACKED_ACCOUNTS = 50_000;
     private static final int MAX_VALUE_CHARS = 100;
 
@@ -44,8 +46,8 @@ final class TicketRequestHandler implements IqHandler {
         this.total = perAccount(TOTAL_PER_ACCOUNT, services);
     }
 
-    private static LoginRateLimiter perAccount(FailureRate rate, FeatureServices services) {
-        FailureRate unlimited = new FailureRate(Integer.MAX_VALUE, Duration.ofNanos(1));
+    private static LoginRateLimiter perAccount(LoginFailureRateLimit rate, FeatureServices services) {
+        LoginFailureRateLimit unlimited = new LoginFailureRateLimit(Integer.MAX_VALUE, Duration.ofNanos(1));
         return new LoginRateLimiter(
                 new AttemptLimits(unlimited, rate, unlimited, MAX_TRACKED_ACCOUNTS), services.timers()::nanos);
     }
@@ -75,7 +77,7 @@ final class TicketRequestHandler implements IqHandler {
         }
         JoinCredentials credentials =
                 new JoinCredentials(value(request, "call"), value(request, "passcode"), value(request, "secret"));
-        Space space = admission.find(credentials);
+        MeetingSpace space = admission.find(credentials);
         String objection = space == null ? "no such space" : admission.objection(space, credentials, account);
         if (space == null || objection != null) {
             log.warn("join user={} refused: {}", account, objection);

@@ -3,7 +3,7 @@ package org.trestle.xmpp.feature.carbons;
 import java.util.Set;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.route.RouteHooks.Direction;
-import org.trestle.xmpp.stanza.CallSignals;
+import org.trestle.xmpp.stanza.JingleMessageDetector;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.xml.Element;
@@ -68,7 +68,7 @@ final class CarbonRules {
 
     private static boolean isInstantMessaging(Message message) {
         for (Element child : message.children()) {
-            if (INSTANT_MESSAGING.contains(child.namespace()) || CallSignals.isNamespace(child.namespace())) {
+            if (INSTANT_MESSAGING.contains(child.namespace()) || JingleMessageDetector.isNamespace(child.namespace())) {
                 return true;
             }
         }

@@ -9,7 +9,7 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /**
  * Implements XEP-0157. It adds the contact addresses that the operator has set, if any, to the server's service
@@ -36,7 +36,7 @@ public final class ContactFeature implements Feature {
     private static @Nullable DataForm addresses(Tables tables) {
         List<Field> fields = new ArrayList<>();
         for (String role : ROLES) {
-            List<String> addresses = Setting.contact(role).get(tables);
+            List<String> addresses = ClusterWideSetting.contact(role).get(tables);
             if (addresses != null) {
                 fields.add(
                         Field.of(Field.Kind.LIST_MULTI, role + "-addresses", null, addresses.toArray(String[]::new)));

@@ -2,8 +2,8 @@ package org.trestle.xmpp.feature.extdisco;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.ExternalServices;
-import org.trestle.xmpp.feature.ExternalServices.Service;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Service;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.ImplementedSpecification;
@@ -26,8 +26,8 @@ public final class ExtDiscoFeature implements Feature {
      * The external services offered to one group of clients, and the pusher that notifies these clients of changes. One
      * group connects through an edge proxy in the DMZ, and the other connects directly.
      */
-    private record Side(ExternalServices services, ServiceUpdatePusher push) {
-        static Side of(FeatureContext context, ExternalServices services) {
+    private record Side(ExtDiscoServiceProvider services, ServiceUpdatePusher push) {
+        static Side of(FeatureContext context, ExtDiscoServiceProvider services) {
             ServiceUpdatePusher push = new ServiceUpdatePusher(context, services);
             context.untilClosed(services.onChange(push::changed));
             return new Side(services, push);
@@ -83,7 +83,7 @@ public final class ExtDiscoFeature implements Feature {
         return context.components().get().contains(from.domain());
     }
 
-    private static void list(ExternalServices services, ServiceUpdatePusher push, IqRequest request) {
+    private static void list(ExtDiscoServiceProvider services, ServiceUpdatePusher push, IqRequest request) {
         String type = request.element().attribute("type");
         Element.Builder list = Element.of("services", NAMESPACE).attribute("type", type);
         var logins = services.logins(name(request));
@@ -96,7 +96,7 @@ public final class ExtDiscoFeature implements Feature {
         request.answer(list.build());
     }
 
-    private static void credentials(ExternalServices services, IqRequest request) {
+    private static void credentials(ExtDiscoServiceProvider services, IqRequest request) {
         List<Element> asked = request.element().children();
         Element wanted = request.element().child("service", NAMESPACE);
         if (wanted == null

@@ -3,8 +3,8 @@ package org.trestle.xmpp.feature.extdisco;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.ExternalServices.Login;
-import org.trestle.xmpp.feature.ExternalServices.Service;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Login;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Service;
 import org.trestle.xmpp.xml.Element;
 
 /** Builds the XML element that describes an external service. */

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.endpoint.Endpoint;
-import org.trestle.xmpp.feature.ExternalServices;
-import org.trestle.xmpp.feature.ExternalServices.Service;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Service;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
@@ -50,7 +50,7 @@ final class ServiceUpdatePusher {
     private static final int MAX_TYPE_CHARS = 64;
 
     private final FeatureContext context;
-    private final ExternalServices services;
+    private final ExtDiscoServiceProvider services;
     private final Map<Jid, Subscriber> subscribers = new ConcurrentHashMap<>();
     private final AtomicBoolean pending = new AtomicBoolean();
 
@@ -76,7 +76,7 @@ final class ServiceUpdatePusher {
     /** The content of a push. */
     private record Changes(List<Service> added, List<Service> deleted, List<Service> modified) {}
 
-    ServiceUpdatePusher(FeatureContext context, ExternalServices services) {
+    ServiceUpdatePusher(FeatureContext context, ExtDiscoServiceProvider services) {
         this.context = context;
         this.services = services;
         this.announced = new LinkedHashSet<>(services.services());
@@ -182,7 +182,7 @@ final class ServiceUpdatePusher {
             List<Element> into,
             Subscriber subscribe,
             List<Service> services,
-            ExternalServices.Logins logins,
+            ExtDiscoServiceProvider.Logins logins,
             String action) {
         for (Service service : services) {
             if (subscribe.type() == null || subscribe.type().equals(service.type())) {

@@ -3,13 +3,13 @@ package org.trestle.xmpp.feature.jitsi;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.route.DomainService;
+import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
@@ -24,7 +24,7 @@ import org.trestle.xmpp.xml.Namespaces;
  * stanza is forwarded to Jicofo with the sender {@code focus.<domain>/<client's full JID>}, and Jicofo replies to that
  * address. The reply is forwarded to the client with the sender {@code focus.<domain>}.
  */
-final class JicofoAddressProxy implements DomainService {
+final class JicofoAddressProxy implements ServiceDomainStanzaHandler {
     private static final String LABEL = "focus.";
 
     /**
@@ -33,10 +33,10 @@ final class JicofoAddressProxy implements DomainService {
     private static final String REQUEST_ID_PREFIX = "conference:";
 
     private final JitsiInstallations installations;
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final StanzaRouter router;
 
-    JicofoAddressProxy(JitsiInstallations installations, Directory directory, StanzaRouter router) {
+    JicofoAddressProxy(JitsiInstallations installations, ClusterSessionDirectory directory, StanzaRouter router) {
         this.installations = installations;
         this.directory = directory;
         this.router = router;
@@ -86,7 +86,7 @@ final class JicofoAddressProxy implements DomainService {
         return stanza instanceof Iq iq
                 && iq.isRequest()
                 && "conference".equals(iq.content().firstName())
-                && Jitsi.FOCUS.equals(iq.content().firstNamespace());
+                && JitsiProtocolConstants.FOCUS.equals(iq.content().firstNamespace());
     }
 
     private void forwardToFocus(
@@ -140,7 +140,7 @@ final class JicofoAddressProxy implements DomainService {
      * seconds, whereas an error would make it give up.
      */
     private static Iq notReady(JitsiInstallation installation, Iq request) {
-        Element conference = Element.of("conference", Jitsi.FOCUS)
+        Element conference = Element.of("conference", JitsiProtocolConstants.FOCUS)
                 .attribute("ready", "false")
                 .attribute("focusjid", installation.focus().toString())
                 .build();

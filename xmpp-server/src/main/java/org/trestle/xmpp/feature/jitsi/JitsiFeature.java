@@ -58,7 +58,7 @@ public final class JitsiFeature implements Feature {
         Tables tables = context.services().cluster().tables();
         Rooms rooms = muc.rooms();
         JitsiInstallations installations = new JitsiInstallations(tables);
-        Meetings meetings = new Meetings(context, rooms, installations);
+        JitsiServiceContext meetings = new JitsiServiceContext(context, rooms, installations);
         services.forEach(each -> each.start(meetings));
         rooms.rules(domain -> rules(installations, domain));
         TokenAccessPolicy tokens = new TokenAccessPolicy(context.services());

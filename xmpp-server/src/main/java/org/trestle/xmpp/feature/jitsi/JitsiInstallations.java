@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 
 /** The installations of Jitsi Meet on this server. A lookup costs one volatile read. */
@@ -22,8 +22,8 @@ public final class JitsiInstallations {
         this.tables = tables;
     }
 
-    Subscription follow(Runnable changed) {
-        Subscription subscription = tables.watch(TABLE, (before, after) -> {
+    ListenerRegistration follow(Runnable changed) {
+        ListenerRegistration subscription = tables.watch(TABLE, (before, after) -> {
             refresh();
             changed.run();
         });

@@ -21,13 +21,13 @@ public interface JitsiService {
     String type();
 
     /** Initializes the service. Called once, before the service handles any request. */
-    void start(Meetings meetings);
+    void start(JitsiServiceContext meetings);
 
     /**
      * Handles a request from a participant of a meeting. Runs on the event loop of the participant's session and must
      * not block.
      */
-    default void handle(MeetingRequest request) {}
+    default void handle(ParticipantServiceRequest request) {}
 
     /** Returns the rules that the service adds to meeting rooms. */
     default RoomRules inMeetings() {

@@ -9,7 +9,7 @@ import org.trestle.xmpp.feature.muc.Rooms;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.route.DomainService;
+import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
@@ -22,7 +22,7 @@ import org.trestle.xmpp.xml.Element;
  * Dispatches stanzas to the Jitsi services (such as polls or the lobby) that they are addressed to, and determines
  * which meeting each request is about.
  */
-final class JitsiServiceDispatcher implements DomainService {
+final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler {
     private static final String INFO = "http://jabber.org/protocol/disco#info";
     private static final String PING = "urn:xmpp:ping";
 
@@ -109,8 +109,8 @@ final class JitsiServiceDispatcher implements DomainService {
             refuse(sender, message, StanzaError.of(Condition.NOT_ACCEPTABLE, "you are not in a meeting"));
             return;
         }
-        service.handle(
-                new MeetingRequest(message, element, installation, room, occupant, reply -> reply(sender, reply)));
+        service.handle(new ParticipantServiceRequest(
+                message, element, installation, room, occupant, reply -> reply(sender, reply)));
     }
 
     /**

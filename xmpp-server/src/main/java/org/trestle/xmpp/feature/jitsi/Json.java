@@ -53,7 +53,7 @@ public final class Json {
      * entity for a quotation mark could end a JSON string early.
      */
     private static Element.Builder messageElement(String json) {
-        return Element.of("json-message", Jitsi.NAMESPACE).text(json.replace("&", "\\u0026"));
+        return Element.of("json-message", JitsiProtocolConstants.NAMESPACE).text(json.replace("&", "\\u0026"));
     }
 
     /** Serializes one object. */

@@ -32,7 +32,7 @@ public final class JsonMeetingData {
      * Returns a view of this data whose changes count against the storage quota of the request's sender; see
      * {@link MeetingData#chargedTo}.
      */
-    public JsonMeetingData chargedTo(MeetingRequest request) {
+    public JsonMeetingData chargedTo(ParticipantServiceRequest request) {
         return new JsonMeetingData(data.chargedTo(request));
     }
 

@@ -5,8 +5,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.muc.Rooms;
 import org.trestle.xmpp.feature.muc.model.Occupant;
@@ -56,7 +56,7 @@ public final class MeetingData {
     }
 
     /** Returns a view of this data whose changes count against the storage quota of the request's sender. */
-    public MeetingData chargedTo(MeetingRequest request) {
+    public MeetingData chargedTo(ParticipantServiceRequest request) {
         Occupant sender = request.sender();
         return request.installation().isServiceAccount(sender.jid())
                 ? this
@@ -136,7 +136,7 @@ public final class MeetingData {
         }
     }
 
-    Subscription follow(Listener listener) {
+    ListenerRegistration follow(Listener listener) {
         return tables.watch(table, (before, after) -> {
             Row row = after == null ? before : after;
             if (row != null) {

@@ -65,7 +65,9 @@ final class MeetingRules implements RoomRules {
 
     @Override
     public @Nullable StanzaError checkCreation(BareJid room, Jid creator) {
-        return creators.test(creator) ? first(each -> each.checkCreation(room, creator)) : Jitsi.CREATION_RESTRICTED;
+        return creators.test(creator)
+                ? first(each -> each.checkCreation(room, creator))
+                : JitsiProtocolConstants.CREATION_RESTRICTED;
     }
 
     @Override
@@ -80,7 +82,7 @@ final class MeetingRules implements RoomRules {
      */
     @Override
     public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {
-        if (nick.equals(Jitsi.FOCUS_NICK) && !installation.isFocus(user)) {
+        if (nick.equals(JitsiProtocolConstants.FOCUS_NICK) && !installation.isFocus(user)) {
             return StanzaError.of(Condition.CONFLICT, "this nickname is reserved for the focus");
         }
         if (!installation.isServiceAccount(user) && !NICK.matcher(nick).matches()) {
@@ -173,7 +175,8 @@ final class MeetingRules implements RoomRules {
      */
     @Override
     public Message message(Occupant user, Message original) {
-        String name = original.content().hasChild("body", Namespaces.CLIENT) ? Jitsi.displayName(user) : "";
+        String name =
+                original.content().hasChild("body", Namespaces.CLIENT) ? JitsiProtocolConstants.displayName(user) : "";
         if (name.isEmpty()) {
             return original;
         }

@@ -3,13 +3,13 @@ package org.trestle.xmpp.feature.jitsi;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 
 /**
  * Limits how many bytes one session may add to the polls, shared files and other data of all its meetings. That data
  * counts against the memory limit of meetings, which one participant could otherwise exhaust. Thread-safe.
  */
-final class ParticipantQuota implements Directory.Listener {
+final class ParticipantQuota implements ClusterSessionDirectory.Listener {
     private static final int MAX_SESSION_BYTES = 64 << 10;
 
     /** The net number of bytes that each session of this node has added to meeting data, by session ID. */
@@ -33,7 +33,7 @@ final class ParticipantQuota implements Directory.Listener {
     }
 
     @Override
-    public void unbound(Binding binding, Directory.Cause cause) {
+    public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         sessions.remove(binding.session());
     }
 }

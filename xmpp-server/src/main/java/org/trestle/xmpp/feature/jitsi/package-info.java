@@ -6,14 +6,14 @@
  *
  * <ol>
  * <li>Create a package {@code feature.jitsi.<name>} with a class that implements
- *     {@link org.trestle.xmpp.feature.jitsi.JitsiService}, and add a line to {@code Features.jitsi()}. The class
+ *     {@link org.trestle.xmpp.feature.jitsi.JitsiService}, and add a line to {@code XmppFeatureCatalog.jitsi()}. The class
  *     provides its label ({@code polls}) and the identity type by which clients discover it on {@code D}. The server
  *     then serves {@code polls.D}, also for installations that earlier releases created.
  * <li>Handle requests. Each comes with its meeting and its sender; senders outside a meeting have already been refused.
  * <li>Store the state of a meeting in one row of {@link org.trestle.xmpp.feature.jitsi.MeetingData} or
  *     {@link org.trestle.xmpp.feature.jitsi.JsonMeetingData}, which is deleted with the room. A request only changes the row.
  *     Each node observes the change in log order and notifies its own participants
- *     ({@link org.trestle.xmpp.feature.jitsi.Meetings#send}), so all participants see the same order and any node can
+ *     ({@link org.trestle.xmpp.feature.jitsi.JitsiServiceContext#send}), so all participants see the same order and any node can
  *     fail.
  * <li>Return {@link org.trestle.xmpp.feature.muc.model.RoomRules} from {@code inMeetings} to affect admission, the
  *     stanzas of a join or service discovery, and from {@code ownRooms} if the service has rooms on its own domain.

@@ -3,7 +3,7 @@ package org.trestle.xmpp.feature.last;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -39,7 +39,7 @@ public final class LastActivityFeature implements Feature {
         FeatureServices services = context.services();
         long startNanos = services.timers().nanos();
         LastActivityRecorder recorder = new LastActivityRecorder(services);
-        Subscription subscription = services.cluster().directory().listen(recorder);
+        ListenerRegistration subscription = services.cluster().directory().listen(recorder);
         context.untilClosed(() -> {
             subscription.close();
             recorder.close();

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.LastSeen;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.FeatureServices;
 
@@ -21,7 +21,7 @@ import org.trestle.xmpp.feature.FeatureServices;
  * session on this node, and the logouts that a failed node could not record. Updates are committed in batches, at most
  * one batch of {@link #MAX_BATCH_ACCOUNTS} accounts per {@link #PERIOD}, regardless of the login rate.
  */
-final class LastActivityRecorder implements Directory.Listener {
+final class LastActivityRecorder implements ClusterSessionDirectory.Listener {
     static final Duration PERIOD = Duration.ofSeconds(5);
 
     /**
@@ -52,14 +52,14 @@ final class LastActivityRecorder implements Directory.Listener {
     private final Map<String, Instant> recentLogouts = new ConcurrentHashMap<>();
 
     private final Counter dropped;
-    private final TaskMonitor monitor;
+    private final BackgroundTaskHealth monitor;
     private volatile boolean open = true;
     private volatile Timers.@Nullable Timer timer;
 
     LastActivityRecorder(FeatureServices services) {
         this.services = services;
         this.dropped = services.registry().counter("xmpp.last.dropped");
-        this.monitor = new TaskMonitor("last-activity", services.registry());
+        this.monitor = new BackgroundTaskHealth("last-activity", services.registry());
         arm();
     }
 
@@ -71,8 +71,8 @@ final class LastActivityRecorder implements Directory.Listener {
     }
 
     @Override
-    public void unbound(Binding binding, Directory.Cause cause) {
-        boolean lost = cause == Directory.Cause.NODE_LOST;
+    public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
+        boolean lost = cause == ClusterSessionDirectory.Cause.NODE_LOST;
         boolean last =
                 services.cluster().directory().bindings(binding.account()).isEmpty();
         if (last && (recentLogouts.size() < MAX_PENDING_ACCOUNTS || recentLogouts.containsKey(binding.account()))) {

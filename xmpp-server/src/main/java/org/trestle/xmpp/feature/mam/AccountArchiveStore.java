@@ -17,20 +17,20 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.ArchiveEntry;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreWrite;
 import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.archive.ArchivePayload;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.feature.ArchivedOfflineMessageSink;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.MessageStorageHooks;
-import org.trestle.xmpp.feature.OfflineCopyStore;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
@@ -58,7 +58,7 @@ final class AccountArchiveStore implements AutoCloseable {
     private final FeatureServices services;
     private final MessageStorageHooks storedMessages;
     private final Tables tables;
-    private final TaskMonitor cleanup;
+    private final BackgroundTaskHealth cleanup;
     private final long submitter = new SecureRandom().nextLong();
     private final Map<EventLoop, ArchiveBatcher> batchers = new ConcurrentHashMap<>();
 
@@ -82,7 +82,7 @@ final class AccountArchiveStore implements AutoCloseable {
         this.services = services;
         this.storedMessages = storedMessages;
         this.tables = services.cluster().tables();
-        this.cleanup = new TaskMonitor("archive-senders", services.registry());
+        this.cleanup = new BackgroundTaskHealth("archive-senders", services.registry());
         cleanUpLater(CLEANUP_INTERVAL, this::cleanUp);
     }
 
@@ -109,7 +109,7 @@ final class AccountArchiveStore implements AutoCloseable {
         Change.Builder change = Change.of();
         String offlineId = null;
         Runnable release = null;
-        OfflineCopyStore copies = storedMessages.offlineCopies();
+        ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
         if (recipient != null && copies != null && !hasSessionFor(message, recipient)) {
             String id = ArchiveIds.generate(services.timers().now().toEpochMilli());
             release = copies.addTo(change, recipient, ArchiveIds.stamped(message, recipient, id));
@@ -166,8 +166,8 @@ final class AccountArchiveStore implements AutoCloseable {
         byte[] payload = ArchivePayload.encode(message);
         List<ArchiveEntry> entries = new ArrayList<>(2);
         if (recipient != null) {
-            ArchiveEntry entry =
-                    new ArchiveEntry(ArchiveName.messagesOf(recipient.toString()), String.valueOf(message.from()));
+            ArchiveEntry entry = new ArchiveEntry(
+                    ArchiveIdentifier.messagesOf(recipient.toString()), String.valueOf(message.from()));
             if (offlineId == null) {
                 entries.add(entry);
             } else {
@@ -175,7 +175,8 @@ final class AccountArchiveStore implements AutoCloseable {
             }
         }
         if (author != null && !author.equals(recipient)) {
-            entries.add(new ArchiveEntry(ArchiveName.messagesOf(author.toString()), String.valueOf(message.to())));
+            entries.add(
+                    new ArchiveEntry(ArchiveIdentifier.messagesOf(author.toString()), String.valueOf(message.to())));
         }
         return entries.isEmpty() ? write : write.append(entries, payload);
     }
@@ -202,7 +203,7 @@ final class AccountArchiveStore implements AutoCloseable {
      * the copy's commit has finished. Runs on the thread that applies the log.
      */
     void addOfflineCopy(long index, BareJid account, Message message) {
-        OfflineCopyStore copies = storedMessages.offlineCopies();
+        ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
         if (copies != null) {
             CompletionStage<?> added = copies.add(account, message);
             lateCopies.put(index, added);
@@ -216,7 +217,7 @@ final class AccountArchiveStore implements AutoCloseable {
      */
     void deleteOrphans(BareJid account) {
         cleanup.watch(services.store().write().deleteOwner(account.toString()).commit());
-        OfflineCopyStore copies = storedMessages.offlineCopies();
+        ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
         if (copies != null) {
             copies.discard(account, (id, time) -> true);
         }

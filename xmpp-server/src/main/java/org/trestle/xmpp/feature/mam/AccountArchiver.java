@@ -12,7 +12,7 @@ import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.CommitErrors;
+import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.route.DomainKind;
 import org.trestle.xmpp.route.MessageArchiver;
 import org.trestle.xmpp.session.ClientSession;
@@ -109,7 +109,7 @@ final class AccountArchiver implements MessageArchiver {
         }
         refuse(
                 message,
-                CommitErrors.error(
+                CommitFailureStanzaErrors.error(
                         failure, "the cluster did not confirm that it has archived this message; try again"));
     }
 

@@ -18,7 +18,7 @@ import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** Stores the archiving preferences of accounts, and reads the operator's setting for the cluster. Thread-safe. */
 final class ArchivePreferenceStore {
@@ -52,7 +52,7 @@ final class ArchivePreferenceStore {
     }
 
     boolean isTurnedOff() {
-        return Setting.ARCHIVES_OFF.get(tables) != null;
+        return ClusterWideSetting.ARCHIVES_OFF.get(tables) != null;
     }
 
     ArchivePreferences of(BareJid account) {

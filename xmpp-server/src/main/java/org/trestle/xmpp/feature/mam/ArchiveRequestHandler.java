@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
@@ -21,15 +21,15 @@ import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
+import org.trestle.xmpp.feature.ArchivedOfflineMessageSink;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqHandler;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.MessageStorageHooks;
-import org.trestle.xmpp.feature.OfflineCopyStore;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
-import org.trestle.xmpp.policy.CommitErrors;
+import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
@@ -92,7 +92,8 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
 
     void query(IqRequest request, ClientSession session) throws StanzaErrorException {
         BareJid account = session.address().bareJid();
-        ArchiveRequest parsed = ArchiveRequest.parse(request.element(), ArchiveName.messagesOf(account.toString()));
+        ArchiveRequest parsed =
+                ArchiveRequest.parse(request.element(), ArchiveIdentifier.messagesOf(account.toString()));
         ArchiveQuery query = parsed.query();
         queries.increment();
         if (parsed.index() == 0 && isCatchUp(query)) {
@@ -126,7 +127,7 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
     }
 
     private void discardOfflineCopies(BareJid account, BiPredicate<String, Instant> filter) {
-        OfflineCopyStore copies = storedMessages.offlineCopies();
+        ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
         if (copies != null) {
             copies.discard(account, filter);
         }
@@ -201,8 +202,8 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
                     if (failed == null) {
                         request.answer(wanted.element());
                     } else if (!session.willResend()) {
-                        request.refuse(
-                                CommitErrors.error(failed, "the cluster did not commit the preferences; try again"));
+                        request.refuse(CommitFailureStanzaErrors.error(
+                                failed, "the cluster did not commit the preferences; try again"));
                     }
                 }));
     }
@@ -214,6 +215,6 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
 
     @Override
     public CompletionStage<Element> metadata(BareJid account) {
-        return ArchiveResults.metadata(services.store(), ArchiveName.messagesOf(account.toString()));
+        return ArchiveResults.metadata(services.store(), ArchiveIdentifier.messagesOf(account.toString()));
     }
 }

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.store.AppliedOperation;
 import org.trestle.store.ArchiveEntry;
+import org.trestle.store.CommittedStoreOperation;
 import org.trestle.store.StoreListener;
 import org.trestle.store.StoreOperation;
 import org.trestle.xmpp.archive.ArchiveIds;
@@ -40,7 +40,7 @@ final class ArchivedMessageListener implements StoreListener {
     }
 
     @Override
-    public void applied(long index, List<AppliedOperation> operations) {
+    public void applied(long index, List<CommittedStoreOperation> operations) {
         if (operations.size() < 2
                 || !(operations.get(0).operation() instanceof StoreOperation.Notice first)
                 || !first.topic().equals(ArchivedMessageRoutingInfo.TOPIC)) {
@@ -132,7 +132,7 @@ final class ArchivedMessageListener implements StoreListener {
             Message message,
             ArchivedMessageRoutingInfo notice,
             boolean isSubmittedHere,
-            List<AppliedOperation> operations,
+            List<CommittedStoreOperation> operations,
             RouteHooks hooks)
             implements CommittedMessage {
 
@@ -166,7 +166,7 @@ final class ArchivedMessageListener implements StoreListener {
         }
 
         private @Nullable String idIn(String owner) {
-            for (AppliedOperation applied : operations) {
+            for (CommittedStoreOperation applied : operations) {
                 if (applied.operation() instanceof StoreOperation.Import imported
                         && imported.entry().archive().owner().equals(owner)) {
                     return imported.id();

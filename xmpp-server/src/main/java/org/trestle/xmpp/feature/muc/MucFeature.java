@@ -5,7 +5,7 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -29,18 +29,18 @@ import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
 import org.trestle.xmpp.feature.muc.protocol.RoomPresenceHandler;
 import org.trestle.xmpp.feature.muc.protocol.RoomStanzaDispatcher;
 import org.trestle.xmpp.feature.muc.store.MucServiceDomains;
+import org.trestle.xmpp.feature.muc.store.QuotaCheckingRoomWriter;
 import org.trestle.xmpp.feature.muc.store.RaftRoomLog;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
 import org.trestle.xmpp.feature.muc.store.RoomArchive;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel;
 import org.trestle.xmpp.feature.muc.store.RoomLimits;
 import org.trestle.xmpp.feature.muc.store.RoomLog;
 import org.trestle.xmpp.feature.muc.store.RoomMemoryAccounting;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator;
 import org.trestle.xmpp.feature.muc.store.RoomQuota;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
-import org.trestle.xmpp.feature.muc.store.RoomWriter;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.route.DomainService;
+import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
@@ -76,13 +76,14 @@ public final class MucFeature implements Feature {
         RoomStore store =
                 new RoomStore(cluster.tables(), timers, context.services().registry());
         FeatureServices featureServices = context.services();
-        RoomCostModel costModel = new RoomCostModel(cluster.tables(), store, featureServices.priorities());
+        RoomMemoryQuotaCalculator costModel =
+                new RoomMemoryQuotaCalculator(cluster.tables(), store, featureServices.priorities());
         RoomMemoryAccounting ledger = new RoomMemoryAccounting(cluster.tables(), store, costModel);
         RoomQuota quota = new RoomQuota(cluster, store, costModel, ledger, featureServices.registry());
         store.limits(new RoomLimits(cluster.tables(), store, quota));
         store.archive(new RoomArchive(featureServices, store));
         RoomLog log = new RaftRoomLog(cluster.tables(), store);
-        RoomWriter writer = new RoomWriter(log, quota);
+        QuotaCheckingRoomWriter writer = new QuotaCheckingRoomWriter(log, quota);
         RoomCleanup cleanup = new RoomCleanup(featureServices, store, ledger, writer);
         RoomBatcher deliveries = new RoomBatcher(timers::nanos, Runnable::run);
         RoomBroadcaster broadcaster =
@@ -104,11 +105,11 @@ public final class MucFeature implements Feature {
                 presenceHandler,
                 extensions,
                 timers,
-                new TaskMonitor("room-destruction", featureServices.registry()));
+                new BackgroundTaskHealth("room-destruction", featureServices.registry()));
         JoinScheduler joins = new JoinScheduler(store, deliveries, timers, featureServices.registry());
         RoomStanzaDispatcher requests =
                 new RoomStanzaDispatcher(store, extensions, committer, joins, presenceHandler, names, router, timers);
-        context.serve(new DomainService() {
+        context.serve(new ServiceDomainStanzaHandler() {
             @Override
             public boolean serves(String domain) {
                 return services.test(domain) || store.hasRules(domain);

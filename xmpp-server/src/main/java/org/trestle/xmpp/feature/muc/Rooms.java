@@ -9,8 +9,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
@@ -25,9 +25,9 @@ import org.trestle.xmpp.feature.muc.model.RoomListener;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
 import org.trestle.xmpp.feature.muc.protocol.RoomPresenceHandler;
-import org.trestle.xmpp.feature.muc.store.RoomRemoval;
+import org.trestle.xmpp.feature.muc.store.BatchedRoomDeleter;
+import org.trestle.xmpp.feature.muc.store.QuotaCheckingRoomWriter;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
-import org.trestle.xmpp.feature.muc.store.RoomWriter;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
@@ -58,20 +58,20 @@ public final class Rooms {
         REFUSED
     }
 
-    private final RoomWriter writer;
+    private final QuotaCheckingRoomWriter writer;
     private final RoomStore store;
     private final RoomPresenceHandler presenceHandler;
     private final List<RoomExtension> extensions;
     private final Timers timers;
-    private final TaskMonitor destruction;
+    private final BackgroundTaskHealth destruction;
 
     Rooms(
-            RoomWriter writer,
+            QuotaCheckingRoomWriter writer,
             RoomStore store,
             RoomPresenceHandler presenceHandler,
             List<RoomExtension> extensions,
             Timers timers,
-            TaskMonitor destruction) {
+            BackgroundTaskHealth destruction) {
         this.writer = writer;
         this.store = store;
         this.presenceHandler = presenceHandler;
@@ -225,7 +225,7 @@ public final class Rooms {
 
     /** Destroys a room and removes all occupants. {@code alternate} is the alternate room, if any. */
     public CompletionStage<Boolean> destroy(BareJid room, @Nullable String reason, @Nullable BareJid alternate) {
-        Element notice = RoomRemoval.notice(reason, alternate);
+        Element notice = BatchedRoomDeleter.notice(reason, alternate);
         return commit(
                 () -> {
                     LiveRoom live = store.at(room);
@@ -264,7 +264,7 @@ public final class Rooms {
         LiveRoom live = store.at(room);
         Room known = live.room();
         if (known != null) {
-            presenceHandler.destroy(change, live, known, RoomRemoval.notice(reason, alternate));
+            presenceHandler.destroy(change, live, known, BatchedRoomDeleter.notice(reason, alternate));
         }
     }
 

@@ -9,8 +9,8 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
+import org.trestle.xmpp.feature.ArchivedOfflineMessageSink;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.OfflineCopyStore;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.Message;
 
@@ -18,7 +18,7 @@ import org.trestle.xmpp.stanza.Message;
  * Stores the offline copies of archived messages in the {@link OfflineStore}, under the same limits as other offline
  * messages.
  */
-final class OfflineArchivedMessageStore implements OfflineCopyStore {
+final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
     /**
      * The largest message whose offline copy is stored by the same log command that archives it. That command can
      * contain the message three times: for the sender's archive, for the recipient's archive, and as the offline copy.

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.time.Timers;
@@ -36,7 +36,7 @@ import org.trestle.xmpp.xml.Element;
  * closes its stream gracefully. A client that stays silent is pinged (XEP-0199). If the session ends without such
  * evidence, the account's next session receives the messages.
  */
-final class OfflineDelivery implements Directory.Listener {
+final class OfflineDelivery implements ClusterSessionDirectory.Listener {
     /** The ID prefix of the pings that check whether a client has received its offline messages. */
     static final String PING_ID_PREFIX = "offline";
 
@@ -101,7 +101,7 @@ final class OfflineDelivery implements Directory.Listener {
     }
 
     private final Tables tables;
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final Endpoints endpoints;
     private final Timers timers;
     private final RouteHooks route;
@@ -141,7 +141,7 @@ final class OfflineDelivery implements Directory.Listener {
     }
 
     @Override
-    public void unbound(Binding binding, Directory.Cause cause) {
+    public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         SessionDelivery last = deliveries.remove(binding.session());
         if (last != null && !last.sent.isEmpty() && last.session.stream().endedByPeer()) {
             store.remove(last.sent).whenComplete((outcome, failed) -> check(binding.account()));

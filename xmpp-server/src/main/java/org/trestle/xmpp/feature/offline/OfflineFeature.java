@@ -20,7 +20,7 @@ import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.CommitErrors;
+import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -135,14 +135,18 @@ public final class OfflineFeature implements Feature {
             }
             if (failed == null && outcome.applied() && !archived) {
                 context.storedMessages().stored(account, message, true);
-            } else if (archived && CommitErrors.isStateFull(failed)) {
+            } else if (archived && CommitFailureStanzaErrors.isStateFull(failed)) {
                 return;
             }
             if (failed != null
-                    && (CommitErrors.isStateFull(failed)
+                    && (CommitFailureStanzaErrors.isStateFull(failed)
                             || canBounce(sender, context)
                             || !context.router().routeWhenServing(message))) {
-                refuse(context.router(), message, sender, CommitErrors.isStateFull(failed) ? FULL : NOT_STORED);
+                refuse(
+                        context.router(),
+                        message,
+                        sender,
+                        CommitFailureStanzaErrors.isStateFull(failed) ? FULL : NOT_STORED);
             } else if (failed == null && !context.services().accounts().exists(account.toString())) {
                 store.remove(store.of(account.toString()).stream().map(Row::key).toList());
             }

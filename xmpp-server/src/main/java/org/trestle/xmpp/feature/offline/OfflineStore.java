@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateFullException;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
@@ -88,16 +88,16 @@ final class OfflineStore {
         this.limits = limits;
         this.stored = registry.counter("xmpp.offline.stored");
         this.refused = registry.counter("xmpp.offline.refused");
-        this.temporaryRefusals =
-                Budget.observe(Resource.OFFLINE_ANONYMOUS, temporaryBytes::get, this::temporaryLimit, registry);
+        this.temporaryRefusals = ResourceBudget.observe(
+                LimitedResource.OFFLINE_ANONYMOUS, temporaryBytes::get, this::temporaryLimit, registry);
     }
 
     /**
      * Watches the table, and calls {@code added} with the account of each new message on the thread that applies the
      * log.
      */
-    Subscription watch(Consumer<String> added) {
-        Subscription subscription = tables.watch(TABLE, (before, after) -> {
+    ListenerRegistration watch(Consumer<String> added) {
+        ListenerRegistration subscription = tables.watch(TABLE, (before, after) -> {
             Row row = after == null ? before : after;
             if (row != null) {
                 measure(row.key());
@@ -144,7 +144,7 @@ final class OfflineStore {
     }
 
     private long temporaryLimit() {
-        long share = tables.use(Resource.STATE_MESSAGES).limit();
+        long share = tables.use(LimitedResource.STATE_MESSAGES).limit();
         return (share == 0 ? limits.total() : Math.min(share, limits.total())) / 100 * OfflineLimits.RESTRICTED_PERCENT;
     }
 
@@ -220,7 +220,8 @@ final class OfflineStore {
         Size size = size(quota.account(), value);
         // Omit the offline copy if a storage limit is reached. If the replicated state were full, adding the copy would
         // cause the caller's whole change to be rejected.
-        if (!tables.admits(Resource.STATE_MESSAGES, Priority.ANONYMOUS) || reserve(quota, size) != Capacity.YES) {
+        if (!tables.admits(LimitedResource.STATE_MESSAGES, Priority.ANONYMOUS)
+                || reserve(quota, size) != Capacity.YES) {
             return null;
         }
         String key = account + "/" + id;

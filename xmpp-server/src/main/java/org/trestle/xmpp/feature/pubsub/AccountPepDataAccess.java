@@ -23,7 +23,7 @@ import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNode;
 import org.trestle.xmpp.feature.pubsub.model.PubSubOption;
 import org.trestle.xmpp.feature.pubsub.model.PublishedItem;
-import org.trestle.xmpp.feature.pubsub.store.AccountTransaction;
+import org.trestle.xmpp.feature.pubsub.store.AccountPubSubTransaction;
 import org.trestle.xmpp.feature.pubsub.store.NodeRepository;
 import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
 import org.trestle.xmpp.feature.pubsub.vcard.AccountVCard;
@@ -64,12 +64,12 @@ public final class AccountPepDataAccess {
         this.executor = executor;
     }
 
-    private <T> CompletionStage<T> run(BareJid account, AccountTransaction.Work<T> work) {
+    private <T> CompletionStage<T> run(BareJid account, AccountPubSubTransaction.Work<T> work) {
         return store.run(account, null, executor, work).thenApply(PubSubStore.Committed::result);
     }
 
     private interface Edit {
-        void apply(AccountTransaction transaction) throws StanzaErrorException;
+        void apply(AccountPubSubTransaction transaction) throws StanzaErrorException;
     }
 
     private CompletionStage<Void> write(BareJid account, Edit edit) {
@@ -182,7 +182,7 @@ public final class AccountPepDataAccess {
         return batches;
     }
 
-    private static void publish(AccountTransaction transaction, String name, List<PublishedItem> items)
+    private static void publish(AccountPubSubTransaction transaction, String name, List<PublishedItem> items)
             throws StanzaErrorException {
         if (name.equals(PubSubNamespaces.LEGACY_BOOKMARKS)) {
             for (PublishedItem item : items) {

@@ -13,13 +13,13 @@ import org.trestle.xmpp.feature.pubsub.bookmarks.PrivateXml;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
 import org.trestle.xmpp.feature.pubsub.notify.EventNotifier;
 import org.trestle.xmpp.feature.pubsub.notify.InterestTracker;
-import org.trestle.xmpp.feature.pubsub.protocol.AccountRequestRunner;
 import org.trestle.xmpp.feature.pubsub.protocol.PubSubDiscovery;
 import org.trestle.xmpp.feature.pubsub.protocol.PubSubDispatcher;
+import org.trestle.xmpp.feature.pubsub.protocol.PubSubIqTransactionRunner;
 import org.trestle.xmpp.feature.pubsub.protocol.PubSubService;
-import org.trestle.xmpp.feature.pubsub.store.PubSubScheduler;
+import org.trestle.xmpp.feature.pubsub.store.PerSenderPubSubTaskQueue;
 import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
-import org.trestle.xmpp.feature.pubsub.store.RemoteInterestStore;
+import org.trestle.xmpp.feature.pubsub.store.RemotePepInterestStore;
 import org.trestle.xmpp.feature.pubsub.vcard.AccountVCard;
 import org.trestle.xmpp.feature.pubsub.vcard.AvatarPresence;
 import org.trestle.xmpp.jid.BareJid;
@@ -78,10 +78,11 @@ public final class PubSubFeature implements Feature {
     public void install(FeatureContext context) {
         FeatureServices services = context.services();
         PubSubStore store = new PubSubStore(services.cluster(), services.store(), services.timers());
-        RemoteInterestStore remote = new RemoteInterestStore(services.cluster(), services.timers());
-        PubSubScheduler scheduler = new PubSubScheduler(services);
+        RemotePepInterestStore remote = new RemotePepInterestStore(services.cluster(), services.timers());
+        PerSenderPubSubTaskQueue scheduler = new PerSenderPubSubTaskQueue(services);
         EventNotifier notifier = new EventNotifier(context, remote);
-        AccountRequestRunner runner = new AccountRequestRunner(store, scheduler, notifier, services.registry());
+        PubSubIqTransactionRunner runner =
+                new PubSubIqTransactionRunner(store, scheduler, notifier, services.registry());
         PubSubDispatcher dispatcher = new PubSubDispatcher(context, store.index(), runner);
         PubSubDiscovery discovery = new PubSubDiscovery(context, store, runner);
 
@@ -91,7 +92,7 @@ public final class PubSubFeature implements Feature {
                 context.iq(type, "pubsub", PubSubNamespaces.OWNER, scope, dispatcher::handle);
             }
         }
-        new ProfileHandlers(context, runner).install();
+        new VCardAndPrivateXmlHandlers(context, runner).install();
 
         PubSubService service = new PubSubService(context, store, dispatcher, discovery);
         context.serve(service);

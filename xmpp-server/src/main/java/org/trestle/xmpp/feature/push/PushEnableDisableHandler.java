@@ -11,7 +11,7 @@ import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.CommitErrors;
+import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -116,7 +116,7 @@ final class PushEnableDisableHandler {
             if (failed == null) {
                 request.answer();
             } else if (!session.willResend()) {
-                request.refuse(CommitErrors.error(failed, "the cluster did not answer; try again"));
+                request.refuse(CommitFailureStanzaErrors.error(failed, "the cluster did not answer; try again"));
             }
         }));
     }

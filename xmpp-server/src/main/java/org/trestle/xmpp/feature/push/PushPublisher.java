@@ -11,7 +11,7 @@ import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
@@ -92,7 +92,7 @@ final class PushPublisher {
 
     private Element content(PushRegistration registration, PushEvent event) {
         boolean withContent =
-                Setting.PUSH_CONTENT.get(context.services().cluster().tables()) != null;
+                ClusterWideSetting.PUSH_CONTENT.get(context.services().cluster().tables()) != null;
         String body = withContent && event.body() != null ? event.body() : PLACEHOLDER;
         List<Field> fields = new ArrayList<>();
         fields.add(Field.result("message-count", List.of("1")));

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.endpoint.ResumptionHooks;
@@ -42,8 +42,8 @@ final class PushRegistrationStore {
     }
 
     /** Starts watching the table, to maintain the fingerprint index that {@link #owner} uses. */
-    Subscription watch() {
-        Subscription subscription = tables.watch(TABLE, this::index);
+    ListenerRegistration watch() {
+        ListenerRegistration subscription = tables.watch(TABLE, this::index);
         tables.rows(TABLE).forEach(row -> index(null, row));
         return subscription;
     }

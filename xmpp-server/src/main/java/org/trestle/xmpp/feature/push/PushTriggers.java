@@ -3,11 +3,11 @@ package org.trestle.xmpp.feature.push;
 import java.time.Duration;
 import java.util.List;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
-import org.trestle.xmpp.session.SessionWakeup;
+import org.trestle.xmpp.session.SessionPushWakeupHook;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
@@ -16,14 +16,14 @@ import org.trestle.xmpp.stanza.Stanza;
  * notifications for the messages that it cannot deliver. If the device has no session, the node that stored the message
  * sends the notification.
  */
-final class PushTriggers implements SessionWakeup {
+final class PushTriggers implements SessionPushWakeupHook {
     static final Duration SLEEP_TIMEOUT = Duration.ofDays(3);
 
     private final PushRegistrationStore store;
     private final PushPublisher publisher;
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
 
-    PushTriggers(PushRegistrationStore store, PushPublisher publisher, Directory directory) {
+    PushTriggers(PushRegistrationStore store, PushPublisher publisher, ClusterSessionDirectory directory) {
         this.store = store;
         this.publisher = publisher;
         this.directory = directory;

@@ -11,8 +11,8 @@ import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureContext.Stage;
@@ -21,8 +21,8 @@ import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.CommitErrors;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
+import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -73,7 +73,7 @@ public final class RegisterFeature implements Feature {
     }
 
     private static boolean isOpen(FeatureServices services) {
-        return Setting.REGISTRATION.get(services.cluster().tables()) != null;
+        return ClusterWideSetting.REGISTRATION.get(services.cluster().tables()) != null;
     }
 
     /** Returns the requester's account if it is a local one. Otherwise refuses the request and returns null. */
@@ -176,8 +176,8 @@ public final class RegisterFeature implements Feature {
     /** Converts a failure into an error that tells the user what to do. */
     static StanzaError toStanzaError(Throwable failed) {
         Throwable cause = FailureCauses.cause(failed);
-        if (CommitErrors.isStateFull(cause)) {
-            return CommitErrors.error(cause, "");
+        if (CommitFailureStanzaErrors.isStateFull(cause)) {
+            return CommitFailureStanzaErrors.error(cause, "");
         }
         return cause instanceof AccountException
                 ? StanzaError.of(Condition.NOT_ACCEPTABLE, String.valueOf(cause.getMessage()))
@@ -231,7 +231,7 @@ public final class RegisterFeature implements Feature {
             if (services.accounts().exists(jid)) {
                 return done(refusal(request, StanzaError.of(Condition.CONFLICT, "this name is taken")));
             }
-            if (!services.cluster().tables().admits(Resource.STATE_ACCOUNTS, Priority.ANONYMOUS)) {
+            if (!services.cluster().tables().admits(LimitedResource.STATE_ACCOUNTS, Priority.ANONYMOUS)) {
                 return done(refusal(
                         request,
                         StanzaError.of(

@@ -21,7 +21,7 @@ record Contact(
         List<String> groups,
         SubscriptionState state,
         boolean approved,
-        @Nullable SubscriptionContent request) {
+        @Nullable SubscriptionStanzaPayload request) {
 
     Contact {
         groups = List.copyOf(groups);
@@ -59,7 +59,7 @@ record Contact(
         return now == approved ? this : new Contact(jid, listed, name, groups, state, now, request);
     }
 
-    Contact withRequest(SubscriptionContent content) {
+    Contact withRequest(SubscriptionStanzaPayload content) {
         return new Contact(jid, listed, name, groups, state.withIn(true), approved, content);
     }
 

@@ -98,11 +98,11 @@ final class DeletedRosterHandler {
                 return RosterUpdate.of(roster, none);
             }
             Roster left = SubscriptionTransitions.received(
-                            roster, account, Presence.Type.UNSUBSCRIBE, SubscriptionContent.NOTHING)
+                            roster, account, Presence.Type.UNSUBSCRIBE, SubscriptionStanzaPayload.NOTHING)
                     .roster();
             return RosterUpdate.of(
                     SubscriptionTransitions.received(
-                                    left, account, Presence.Type.UNSUBSCRIBED, SubscriptionContent.NOTHING)
+                                    left, account, Presence.Type.UNSUBSCRIBED, SubscriptionStanzaPayload.NOTHING)
                             .roster(),
                     none);
         });

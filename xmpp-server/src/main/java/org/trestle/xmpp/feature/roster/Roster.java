@@ -20,7 +20,7 @@ final class Roster {
      *
      * @param from a bare JID
      */
-    record Notice(Presence.Type type, Jid from, SubscriptionContent content) {}
+    record Notice(Presence.Type type, Jid from, SubscriptionStanzaPayload content) {}
 
     static final Roster EMPTY = new Roster(Map.of(), List.of());
 

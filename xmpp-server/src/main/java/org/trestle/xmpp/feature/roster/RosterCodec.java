@@ -44,7 +44,7 @@ final class RosterCodec {
                 text(out, notice.from().toString());
                 block(out, notice.content().content().bytes());
             }
-            for (SubscriptionContent content : content(roster.contacts(), roster.notices())) {
+            for (SubscriptionStanzaPayload content : content(roster.contacts(), roster.notices())) {
                 text(out, content.id() == null ? "" : content.id());
                 text(out, content.lang() == null ? "" : content.lang());
             }
@@ -55,11 +55,11 @@ final class RosterCodec {
      * Returns the content of each pending subscription request, followed by the content of each subscription stanza in
      * {@code notices}.
      */
-    private static List<SubscriptionContent> content(Collection<Contact> contacts, List<Roster.Notice> notices) {
-        List<SubscriptionContent> all = new ArrayList<>();
+    private static List<SubscriptionStanzaPayload> content(Collection<Contact> contacts, List<Roster.Notice> notices) {
+        List<SubscriptionStanzaPayload> all = new ArrayList<>();
         for (Contact contact : contacts) {
             if (contact.state().in()) {
-                all.add(contact.request() == null ? SubscriptionContent.NOTHING : contact.request());
+                all.add(contact.request() == null ? SubscriptionStanzaPayload.NOTHING : contact.request());
             }
         }
         notices.forEach(notice -> all.add(notice.content()));
@@ -79,7 +79,7 @@ final class RosterCodec {
         for (String group : contact.groups()) {
             text(out, group);
         }
-        SubscriptionContent request = contact.request();
+        SubscriptionStanzaPayload request = contact.request();
         if (contact.state().in()) {
             block(out, request == null ? new byte[0] : request.content().bytes());
         }
@@ -123,20 +123,20 @@ final class RosterCodec {
         for (int i = 0; i < size; i++) {
             groups.add(text(in));
         }
-        SubscriptionContent request = state.in() ? content(in) : null;
+        SubscriptionStanzaPayload request = state.in() ? content(in) : null;
         return new Contact(jid, (flags & LISTED) != 0, name, groups, state, (flags & APPROVED) != 0, request);
     }
 
-    private static SubscriptionContent content(DataInputStream in) throws IOException {
-        return new SubscriptionContent(null, null, Payload.of(block(in)));
+    private static SubscriptionStanzaPayload content(DataInputStream in) throws IOException {
+        return new SubscriptionStanzaPayload(null, null, Payload.of(block(in)));
     }
 
-    private static SubscriptionContent named(DataInputStream in, @Nullable SubscriptionContent before) {
+    private static SubscriptionStanzaPayload named(DataInputStream in, @Nullable SubscriptionStanzaPayload before) {
         try {
             String id = text(in);
             String lang = text(in);
             Payload content = before == null ? Payload.EMPTY : before.content();
-            return new SubscriptionContent(id.isEmpty() ? null : id, lang.isEmpty() ? null : lang, content);
+            return new SubscriptionStanzaPayload(id.isEmpty() ? null : id, lang.isEmpty() ? null : lang, content);
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }

@@ -46,7 +46,7 @@ public final class RosterImportExport {
                 Element.Builder presence = Element.of("presence", Namespaces.CLIENT)
                         .attribute("from", contact.jid().toString())
                         .attribute("type", "subscribe");
-                Objects.requireNonNullElse(contact.request(), SubscriptionContent.NOTHING)
+                Objects.requireNonNullElse(contact.request(), SubscriptionStanzaPayload.NOTHING)
                         .content()
                         .elements()
                         .forEach(presence::child);
@@ -148,9 +148,9 @@ public final class RosterImportExport {
 
     private static Contact withRequest(Contact before, Element presence) {
         Payload content = Payload.of(presence.children().toArray(Element[]::new));
-        SubscriptionContent request = content.bytes().length > LIMITS.request()
-                ? SubscriptionContent.NOTHING
-                : new SubscriptionContent(null, null, content);
+        SubscriptionStanzaPayload request = content.bytes().length > LIMITS.request()
+                ? SubscriptionStanzaPayload.NOTHING
+                : new SubscriptionStanzaPayload(null, null, content);
         return before.state().from() ? before : before.withRequest(request);
     }
 }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaRouter;
@@ -37,7 +37,7 @@ final class RosterNotifier {
     private record Difference(
             long version, List<Roster.Notice> notices, List<Element> items, List<Jid> gained, List<Jid> lost) {}
 
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final Endpoints endpoints;
     private final StanzaRouter router;
     private final RosterStore rosters;

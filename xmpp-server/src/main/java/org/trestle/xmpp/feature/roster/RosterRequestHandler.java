@@ -183,7 +183,7 @@ final class RosterRequestHandler {
         }
         for (Presence.Type end : ends) {
             if (here) {
-                others = SubscriptionTransitions.received(others, account, end, SubscriptionContent.NOTHING)
+                others = SubscriptionTransitions.received(others, account, end, SubscriptionStanzaPayload.NOTHING)
                         .roster();
             } else {
                 onward.add(Presence.of(end, account, jid));

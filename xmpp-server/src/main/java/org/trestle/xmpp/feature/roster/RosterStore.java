@@ -12,7 +12,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.policy.CommitErrors;
+import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -224,7 +224,8 @@ final class RosterStore {
                         return retry.attempt();
                     }
                     meters.failure();
-                    return refused(CommitErrors.error(failed, "the cluster did not commit this change; try again"));
+                    return refused(CommitFailureStanzaErrors.error(
+                            failed, "the cluster did not commit this change; try again"));
                 })
                 .thenCompose(it -> it);
     }

@@ -87,7 +87,8 @@ public record SubscriptionCleaner(Tables tables, Executor executor) {
                     && deleted.test(contact.jid().bare().toString())) {
                 Roster next = roster.with(contact.approved(false));
                 for (Presence.Type type : List.of(Presence.Type.UNSUBSCRIBE, Presence.Type.UNSUBSCRIBED)) {
-                    next = SubscriptionTransitions.received(next, contact.jid(), type, SubscriptionContent.NOTHING)
+                    next = SubscriptionTransitions.received(
+                                    next, contact.jid(), type, SubscriptionStanzaPayload.NOTHING)
                             .roster();
                 }
                 return next;

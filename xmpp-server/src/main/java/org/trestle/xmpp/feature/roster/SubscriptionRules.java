@@ -5,7 +5,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -29,7 +29,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * {@link RosterNotifier} delivers the stanza to the clients together with that change.
  */
 final class SubscriptionRules implements PresenceRules {
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final Accounts accounts;
     private final LocalDomains domains;
     private final StanzaRouter router;
@@ -100,8 +100,8 @@ final class SubscriptionRules implements PresenceRules {
                 router.route(Presence.of(Presence.Type.SUBSCRIBE, account, contact.jid()), session);
             }
             if (begins && state.in()) {
-                SubscriptionContent content =
-                        contact.request() == null ? SubscriptionContent.NOTHING : contact.request();
+                SubscriptionStanzaPayload content =
+                        contact.request() == null ? SubscriptionStanzaPayload.NOTHING : contact.request();
                 session.deliver(
                         new Presence(
                                 Presence.Type.SUBSCRIBE,
@@ -192,7 +192,7 @@ final class SubscriptionRules implements PresenceRules {
         SubscriptionTransitions.Received received =
                 SubscriptionTransitions.received(contactRoster, account, type, storedContent(stanza));
         if (received.answer() != null) {
-            own = SubscriptionTransitions.received(own, to, received.answer(), SubscriptionContent.NOTHING)
+            own = SubscriptionTransitions.received(own, to, received.answer(), SubscriptionStanzaPayload.NOTHING)
                     .roster();
         }
         return new RosterUpdate(own, received.roster(), type == Presence.Type.SUBSCRIBED, List.of(), null);
@@ -209,11 +209,11 @@ final class SubscriptionRules implements PresenceRules {
                 || (!directory.bindings(key).isEmpty() && !accounts.isAnonymous(key));
     }
 
-    private SubscriptionContent storedContent(Presence stanza) {
-        SubscriptionContent content = SubscriptionContent.of(stanza, limits.request());
+    private SubscriptionStanzaPayload storedContent(Presence stanza) {
+        SubscriptionStanzaPayload content = SubscriptionStanzaPayload.of(stanza, limits.request());
         if (content == null) {
             meters.refused(RosterMeters.Limit.REQUEST);
-            return SubscriptionContent.NOTHING;
+            return SubscriptionStanzaPayload.NOTHING;
         }
         return content;
     }

@@ -28,7 +28,7 @@ final class SubscriptionTransitions {
     private SubscriptionTransitions() {}
 
     /** Applies a subscription stanza from a contact to the account's roster. */
-    static Received received(Roster roster, Jid from, Presence.Type type, SubscriptionContent content) {
+    static Received received(Roster roster, Jid from, Presence.Type type, SubscriptionStanzaPayload content) {
         Step step = inbound(roster.contact(from), type, content);
         Roster next = roster.with(step.contact());
         return new Received(step.forwarded() ? next.with(new Roster.Notice(type, from, content)) : next, step.answer());
@@ -61,7 +61,7 @@ final class SubscriptionTransitions {
     }
 
     /** Computes the effect of a subscription stanza that the contact sends (RFC 6121 A.3). */
-    static Step inbound(Contact contact, Presence.Type type, SubscriptionContent content) {
+    static Step inbound(Contact contact, Presence.Type type, SubscriptionStanzaPayload content) {
         SubscriptionState state = contact.state();
         return switch (type) {
             case SUBSCRIBE -> requested(contact, content);
@@ -80,7 +80,7 @@ final class SubscriptionTransitions {
      * confirms the request immediately. If an earlier request is still pending, the new one is ignored (RFC 6121
      * 3.1.3).
      */
-    private static Step requested(Contact contact, SubscriptionContent content) {
+    private static Step requested(Contact contact, SubscriptionStanzaPayload content) {
         SubscriptionState state = contact.state();
         if (state.from()) {
             return new Step(contact, false, Presence.Type.SUBSCRIBED);

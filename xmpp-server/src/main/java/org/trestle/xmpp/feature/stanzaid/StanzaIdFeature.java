@@ -11,7 +11,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
-import org.trestle.xmpp.stanza.ReservedElements;
+import org.trestle.xmpp.stanza.SpoofedElementFilters;
 import org.trestle.xmpp.xml.Element;
 
 /**
@@ -47,7 +47,7 @@ public final class StanzaIdFeature implements Feature, RouteHooks.Stamper {
      */
     @Override
     public Message sanitized(Message message, BareJid account) {
-        Payload content = ReservedElements.ofAccount(account).removeFrom(message.content());
+        Payload content = SpoofedElementFilters.ofAccount(account).removeFrom(message.content());
         return content.equals(message.content()) ? message : with(message, content);
     }
 

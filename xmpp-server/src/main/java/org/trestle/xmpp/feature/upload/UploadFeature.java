@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.SubdomainService;
@@ -20,7 +20,7 @@ import org.trestle.xmpp.xml.Element;
 
 /** Implements service discovery and slot requests of XEP-0363 at the {@code upload} subdomain of each local domain. */
 public final class UploadFeature implements Feature {
-    private static final String NAMESPACE = FileServices.Uploads.NAMESPACE;
+    private static final String NAMESPACE = FileTransferEndpoints.Uploads.NAMESPACE;
 
     @Override
     public ImplementedSpecification info() {
@@ -29,7 +29,7 @@ public final class UploadFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        FileServices files = context.services().services().files();
+        FileTransferEndpoints files = context.services().services().files();
         SubdomainService.install(
                 context,
                 "upload",
@@ -38,7 +38,7 @@ public final class UploadFeature implements Feature {
                 (request, account) -> requestSlot(files.uploads(), request, account));
     }
 
-    private static @Nullable DiscoInfo describe(FileServices.@Nullable Uploads uploads) {
+    private static @Nullable DiscoInfo describe(FileTransferEndpoints.@Nullable Uploads uploads) {
         return uploads == null
                 ? null
                 : new DiscoInfo(
@@ -50,7 +50,8 @@ public final class UploadFeature implements Feature {
                                         "max-file-size", List.of(Long.toString(uploads.maxFileBytes())))))));
     }
 
-    private static void requestSlot(FileServices.@Nullable Uploads uploads, IqRequest request, BareJid account) {
+    private static void requestSlot(
+            FileTransferEndpoints.@Nullable Uploads uploads, IqRequest request, BareJid account) {
         Element element = request.element();
         String filename = element.attribute("filename");
         String size = String.valueOf(element.attribute("size")).strip();
@@ -84,7 +85,7 @@ public final class UploadFeature implements Feature {
                         .build());
     }
 
-    private static Element element(FileServices.Slot slot) {
+    private static Element element(FileTransferEndpoints.Slot slot) {
         Element header = Element.of("header", NAMESPACE)
                 .attribute("name", "Authorization")
                 .text(slot.authorization())

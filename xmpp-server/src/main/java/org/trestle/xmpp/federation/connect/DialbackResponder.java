@@ -22,7 +22,7 @@ public final class DialbackResponder {
      */
     private static final int MAX_REQUESTS = 32;
 
-    private final ConnectionContext context;
+    private final S2sConnectionDependencies context;
     private final ServerConnection connection;
     private final String streamId;
     private final BiConsumer<String, String> refused;
@@ -30,7 +30,7 @@ public final class DialbackResponder {
 
     /** @param refused receives a remote domain that could not be authenticated, and the reason */
     DialbackResponder(
-            ConnectionContext context,
+            S2sConnectionDependencies context,
             ServerConnection connection,
             String streamId,
             BiConsumer<String, String> refused) {

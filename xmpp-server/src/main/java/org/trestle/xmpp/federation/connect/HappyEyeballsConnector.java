@@ -28,7 +28,7 @@ final class HappyEyeballsConnector {
         }
     }
 
-    private final ConnectionContext context;
+    private final S2sConnectionDependencies context;
     private final List<Candidate> remaining;
     private final Deque<Candidate> untried;
     private final Consumer<ConnectionStepResult> steps;
@@ -43,7 +43,7 @@ final class HappyEyeballsConnector {
      *     fails, or is the first to succeed.
      */
     HappyEyeballsConnector(
-            ConnectionContext context,
+            S2sConnectionDependencies context,
             List<Candidate> remaining,
             Consumer<ConnectionStepResult> steps,
             BiConsumer<Candidate, Channel> connected,

@@ -11,7 +11,7 @@ import org.trestle.xmpp.federation.stream.ServerStreamElements;
 import org.trestle.xmpp.stream.ClientHeader;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
-import org.trestle.xmpp.stream.StreamXml;
+import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.StartTag;
@@ -31,7 +31,7 @@ public final class InboundNegotiation implements ServerConnection.Handler {
         void refused(String remote, String reason);
     }
 
-    private final ConnectionContext context;
+    private final S2sConnectionDependencies context;
     private final ServerConnection connection;
     private final Listener listener;
     private @Nullable String local;
@@ -46,7 +46,7 @@ public final class InboundNegotiation implements ServerConnection.Handler {
     private boolean authenticated;
     private boolean bidirectional;
 
-    public InboundNegotiation(ConnectionContext context, ServerConnection connection, Listener listener) {
+    public InboundNegotiation(S2sConnectionDependencies context, ServerConnection connection, Listener listener) {
         this.context = context;
         this.connection = connection;
         this.listener = listener;
@@ -61,7 +61,7 @@ public final class InboundNegotiation implements ServerConnection.Handler {
     public void header(StartTag tag) {
         String to = ClientHeader.domain(tag.attribute("to"));
         String from = ClientHeader.domain(tag.attribute("from"));
-        String streamId = StreamXml.newId();
+        String streamId = StreamLevelXmlBuilder.newId();
         boolean served = to != null && context.isFederated().test(to);
         local = to;
         connection.sendHeader(served ? to : null, from, streamId);

@@ -14,8 +14,8 @@ import org.trestle.cluster.api.FailureCauses;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.OutboundAddressPolicy;
 import org.trestle.xmpp.federation.connect.ConnectionStepResult.Kind;
-import org.trestle.xmpp.federation.connect.FederationNetwork.Target;
 import org.trestle.xmpp.federation.connect.HappyEyeballsConnector.Candidate;
+import org.trestle.xmpp.federation.connect.RemoteServerDialer.Target;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.policy.DomainRule;
 import org.trestle.xmpp.federation.stream.ServerConnection;
@@ -42,7 +42,7 @@ public final class OutboundConnector {
     /** A dialback key that the domain's authoritative server is asked to verify (XEP-0220 2.2). */
     record Verification(String streamId, String key) {}
 
-    private final ConnectionContext context;
+    private final S2sConnectionDependencies context;
     private final DomainPair pair;
     private final @Nullable Verification verification;
     private final Listener listener;
@@ -52,7 +52,10 @@ public final class OutboundConnector {
     private boolean useBidirectional;
 
     private OutboundConnector(
-            ConnectionContext context, DomainPair pair, @Nullable Verification verification, Listener listener) {
+            S2sConnectionDependencies context,
+            DomainPair pair,
+            @Nullable Verification verification,
+            Listener listener) {
         this.context = context;
         this.pair = pair;
         this.verification = verification;
@@ -66,7 +69,7 @@ public final class OutboundConnector {
      * @param probe whether this is a connection test. A test stream is closed at once, so it is not offered to the peer
      *     as a bidirectional stream.
      */
-    public static void connect(ConnectionContext context, DomainPair pair, Listener listener, boolean probe) {
+    public static void connect(S2sConnectionDependencies context, DomainPair pair, Listener listener, boolean probe) {
         OutboundConnector connector = new OutboundConnector(context, pair, null, listener);
         connector.useBidirectional = !probe;
         connector.start();
@@ -76,7 +79,8 @@ public final class OutboundConnector {
      * Connects to the domain's authoritative server to verify a dialback key. The listener is told that the stream is
      * established only if the key is valid.
      */
-    static void verify(ConnectionContext context, DomainPair pair, Verification verification, Listener listener) {
+    static void verify(
+            S2sConnectionDependencies context, DomainPair pair, Verification verification, Listener listener) {
         new OutboundConnector(context, pair, verification, listener).start();
     }
 

@@ -47,7 +47,7 @@ final class OutboundNegotiation implements ServerConnection.Handler {
         FINISHED
     }
 
-    private final ConnectionContext context;
+    private final S2sConnectionDependencies context;
     private final ServerConnection connection;
     private final DomainPair pair;
     private final OutboundConnector.@Nullable Verification verification;
@@ -60,7 +60,7 @@ final class OutboundNegotiation implements ServerConnection.Handler {
     private boolean offersManagement;
 
     OutboundNegotiation(
-            ConnectionContext context,
+            S2sConnectionDependencies context,
             ServerConnection connection,
             DomainPair pair,
             OutboundConnector.@Nullable Verification verification,

@@ -14,7 +14,7 @@ import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.endpoint.StanzaSource;
-import org.trestle.xmpp.federation.link.LinkOwnerStore.Owner;
+import org.trestle.xmpp.federation.link.LinkOwnerNodeStore.Owner;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.session.FederationMeters.Event;
 import org.trestle.xmpp.federation.session.ServerSession;
@@ -58,7 +58,7 @@ final class DomainLink {
      */
     private static final Duration SHORT_IDLE_TIMEOUT = Duration.ofSeconds(10);
 
-    private final LinkServices services;
+    private final OutboundLinkDependencies services;
     private final DomainPair pair;
     private final @Nullable Jid creator;
 
@@ -98,7 +98,7 @@ final class DomainLink {
     private int lastLogNumber;
 
     /** @param creator the local address whose stanza caused this link to be created, or null */
-    DomainLink(LinkServices services, DomainPair pair, @Nullable Jid creator) {
+    DomainLink(OutboundLinkDependencies services, DomainPair pair, @Nullable Jid creator) {
         this.services = services;
         this.pair = pair;
         this.creator = creator;
@@ -121,7 +121,7 @@ final class DomainLink {
             waiting.add(stanza);
             advance();
         } else {
-            services.bounce(stanza, LinkServices.QUEUE_FULL);
+            services.bounce(stanza, OutboundLinkDependencies.QUEUE_FULL);
         }
     }
 
@@ -182,7 +182,7 @@ final class DomainLink {
                 .bus()
                 .sendOrQueue(Objects.requireNonNull(owner).node(), FederationFrameType.FORWARD.with(stanza));
         if (result == NodeBus.SendResult.UNREACHABLE) {
-            services.bounce(stanza, LinkServices.QUEUE_FULL);
+            services.bounce(stanza, OutboundLinkDependencies.QUEUE_FULL);
         } else if (result == NodeBus.SendResult.CONGESTED && source != null) {
             pause(source);
         }

@@ -33,7 +33,7 @@ final class LinkSender {
     /** A stream that ends sooner than this counts as a failed attempt, so that a peer cannot cause a tight loop. */
     private static final Duration MIN_STREAM_LIFETIME = Duration.ofSeconds(1);
 
-    private final LinkServices services;
+    private final OutboundLinkDependencies services;
     private final DomainPair pair;
     private final OutboundQueue queue;
     private final QueueReplicator replicator;
@@ -57,7 +57,7 @@ final class LinkSender {
      * @param reverseStream supplies a bidirectional stream that the peer has opened to this node
      */
     LinkSender(
-            LinkServices services,
+            OutboundLinkDependencies services,
             DomainPair pair,
             OutboundQueue queue,
             BooleanSupplier keptAlive,
@@ -78,7 +78,7 @@ final class LinkSender {
             services.bounce(stanza, error(failure));
         } else if (!isEndOfPresence(stanza)
                 && !services.admits(stanza, queue.stanzas().bytes())) {
-            services.bounce(stanza, LinkServices.QUEUE_FULL);
+            services.bounce(stanza, OutboundLinkDependencies.QUEUE_FULL);
         } else {
             replicator.append(stanza);
             if (writer != null) {

@@ -17,22 +17,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.policy.FederationLimit;
 import org.trestle.xmpp.federation.policy.FederationPolicy;
-import org.trestle.xmpp.federation.session.FederationServices;
+import org.trestle.xmpp.federation.session.S2sSessionDependencies;
 import org.trestle.xmpp.federation.session.ServerSession;
 import org.trestle.xmpp.federation.stream.ServerStreamElements;
 import org.trestle.xmpp.jid.FullJid;
@@ -74,25 +74,29 @@ public final class OutboundLinks implements FederationGateway {
             StanzaError.Condition.RESOURCE_CONSTRAINT,
             "this server has too many links to other servers; try again later");
 
-    private final LinkServices services;
-    private final FederationServices federation;
+    private final OutboundLinkDependencies services;
+    private final S2sSessionDependencies federation;
     private final Map<DomainPair, DomainLink> links = new HashMap<>();
-    private final List<Subscription> subscriptions = new ArrayList<>();
+    private final List<ListenerRegistration> subscriptions = new ArrayList<>();
     private final Counter refusedLinks;
     private volatile int size;
     private boolean closed;
     private int ticks;
 
     public OutboundLinks(
-            FederationServices federation, Cluster cluster, StandbyChannel standby, MeterRegistry registry) {
+            S2sSessionDependencies federation,
+            Cluster cluster,
+            StandbyNodeFrameSender standby,
+            MeterRegistry registry) {
         this.federation = federation;
-        this.services = new LinkServices(
+        this.services = new OutboundLinkDependencies(
                 federation,
                 cluster,
                 standby,
-                new Budget(Resource.FEDERATION_QUEUES, NodeMemory.heapPercent(HEAP_PERCENT), registry),
-                new TaskMonitor("federation-links", registry));
-        this.refusedLinks = Budget.observe(Resource.FEDERATION_LINKS, () -> size, this::maxLinks, registry);
+                new ResourceBudget(LimitedResource.FEDERATION_QUEUES, NodeMemory.heapPercent(HEAP_PERCENT), registry),
+                new BackgroundTaskHealth("federation-links", registry));
+        this.refusedLinks =
+                ResourceBudget.observe(LimitedResource.FEDERATION_LINKS, () -> size, this::maxLinks, registry);
     }
 
     private int maxLinks() {
@@ -107,14 +111,14 @@ public final class OutboundLinks implements FederationGateway {
                         standby == null ? null : standby.node(), () -> forEachSender(LinkSender::standbyChanged)))));
         subscriptions.add(
                 services.owners.follow((pair, owner) -> execute(() -> link(pair).ownerChanged(owner))));
-        subscriptions.add(cluster.directory().listen(new Directory.Listener() {
+        subscriptions.add(cluster.directory().listen(new ClusterSessionDirectory.Listener() {
             @Override
             public void nodeLost(NodeId node) {
                 execute(() -> List.copyOf(links.values()).forEach(link -> link.nodeLost(node)));
             }
 
             @Override
-            public void unbound(Binding binding, Directory.Cause cause) {
+            public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
                 if (size > 0 && Jid.parse(binding.account() + '/' + binding.resource()) instanceof FullJid session) {
                     execute(() -> forEachSender(sender -> sender.sessionEnded(session)));
                 }
@@ -202,7 +206,7 @@ public final class OutboundLinks implements FederationGateway {
         }
         int bytes = stanza.footprint();
         if (!services.budget.tryAcquire(bytes, Priority.RESERVED)) {
-            return LinkServices.QUEUE_FULL;
+            return OutboundLinkDependencies.QUEUE_FULL;
         }
         // Choose the sequence number by which duplicates are detected. A stanza that a client has sent keeps the
         // client's number, so that it is recognized if the client resends it after a failover. Any other stanza gets a
@@ -379,7 +383,7 @@ public final class OutboundLinks implements FederationGateway {
                     undelivered);
         }
         closed = true;
-        subscriptions.forEach(Subscription::close);
+        subscriptions.forEach(ListenerRegistration::close);
         links.values().forEach(DomainLink::abandon);
         links.clear();
         size = 0;

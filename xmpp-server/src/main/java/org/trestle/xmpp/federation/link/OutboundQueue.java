@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaCodec;
@@ -17,7 +17,7 @@ import org.trestle.xmpp.stanza.StanzaCodec;
  */
 final class OutboundQueue {
     private final StanzaBuffer stanzas;
-    private final SentPresences presences;
+    private final RemotePresenceRecipients presences;
     private DuplicateFilter filter = new DuplicateFilter();
     private long lastLogIndex;
     private int lastLogNumber;
@@ -29,9 +29,9 @@ final class OutboundQueue {
      */
     private int handled;
 
-    OutboundQueue(Budget budget) {
+    OutboundQueue(ResourceBudget budget) {
         this.stanzas = new StanzaBuffer(budget);
-        this.presences = new SentPresences(budget);
+        this.presences = new RemotePresenceRecipients(budget);
     }
 
     /** Returns whether a stanza that was derived from the Raft log is newer than all such stanzas recorded so far. */
@@ -93,7 +93,7 @@ final class OutboundQueue {
         return stanzas;
     }
 
-    SentPresences presences() {
+    RemotePresenceRecipients presences() {
         return presences;
     }
 

@@ -16,7 +16,7 @@ final class OutboundQueueWriter {
      */
     private static final long REQUEST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private final LinkServices services;
+    private final OutboundLinkDependencies services;
     private final ServerSession session;
     private final QueueReplicator replicator;
     private final Deque<QueuedStanza> unsent;
@@ -33,7 +33,8 @@ final class OutboundQueueWriter {
     private long requestNanos = System.nanoTime() - REQUEST_INTERVAL_NANOS;
     private long progressNanos;
 
-    OutboundQueueWriter(LinkServices services, ServerSession session, OutboundQueue queue, QueueReplicator replicator) {
+    OutboundQueueWriter(
+            OutboundLinkDependencies services, ServerSession session, OutboundQueue queue, QueueReplicator replicator) {
         this.services = services;
         this.session = session;
         this.replicator = replicator;

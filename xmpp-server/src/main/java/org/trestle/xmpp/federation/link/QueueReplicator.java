@@ -18,7 +18,7 @@ final class QueueReplicator {
     private static final int RECIPIENTS_PER_FRAME = 500;
     private static final int HEARTBEAT_TICKS = 10;
 
-    private final LinkServices services;
+    private final OutboundLinkDependencies services;
     private final String key;
     private final OutboundQueue queue;
 
@@ -27,7 +27,7 @@ final class QueueReplicator {
 
     private int ticks;
 
-    QueueReplicator(LinkServices services, DomainPair pair, OutboundQueue queue) {
+    QueueReplicator(OutboundLinkDependencies services, DomainPair pair, OutboundQueue queue) {
         this.services = services;
         this.key = pair.key();
         this.queue = queue;

@@ -6,7 +6,7 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Predicate;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.ResourceBudget;
 
 /**
  * A first-in, first-out list of stanzas whose size counts against the node's memory budget for federation. Not
@@ -14,10 +14,10 @@ import org.trestle.cluster.budget.Budget;
  */
 final class StanzaBuffer {
     private final Deque<QueuedStanza> stanzas = new ArrayDeque<>(0);
-    private final Budget budget;
+    private final ResourceBudget budget;
     private long bytes;
 
-    StanzaBuffer(Budget budget) {
+    StanzaBuffer(ResourceBudget budget) {
         this.budget = budget;
     }
 

@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.turn.policy.IpNetwork;
 
@@ -32,7 +32,7 @@ public final class FederationStore {
     }
 
     /** Calls {@code listener} on the thread that applies the log, after each change of the settings. */
-    public Subscription watch(Runnable listener) {
+    public ListenerRegistration watch(Runnable listener) {
         return tables.watch(TABLE, (before, after) -> listener.run());
     }
 

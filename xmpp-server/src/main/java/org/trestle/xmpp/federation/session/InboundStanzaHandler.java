@@ -61,7 +61,7 @@ final class InboundStanzaHandler {
      */
     private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private final FederationServices services;
+    private final S2sSessionDependencies services;
     private final ServerConnection connection;
     private final DomainPair pair;
     private final StanzaReader reader = StanzaReader.ofServer();
@@ -73,13 +73,13 @@ final class InboundStanzaHandler {
      */
     private final Map<String, String> domains = new HashMap<>(2);
 
-    private final Map<Jid, RemoteSender> serviceSenders = new LinkedHashMap<>(4, 0.75f, true) {
+    private final Map<Jid, FederatedStanzaSender> serviceSenders = new LinkedHashMap<>(4, 0.75f, true) {
         @Override
-        protected boolean removeEldestEntry(Map.Entry<Jid, RemoteSender> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<Jid, FederatedStanzaSender> eldest) {
             return size() > MAX_CACHED_SENDERS;
         }
     };
-    private RemoteSender streamSender;
+    private FederatedStanzaSender streamSender;
     private volatile String sequenceId = "";
     private int received;
     private long total;
@@ -90,7 +90,7 @@ final class InboundStanzaHandler {
      */
     private boolean resending;
 
-    InboundStanzaHandler(FederationServices services, ServerConnection connection, DomainPair pair) {
+    InboundStanzaHandler(S2sSessionDependencies services, ServerConnection connection, DomainPair pair) {
         this.services = services;
         this.connection = connection;
         this.pair = pair;
@@ -170,7 +170,7 @@ final class InboundStanzaHandler {
     }
 
     /**
-     * Runs the periodic checks of the {@link RemoteSender} through which this stream routes all stanzas for local
+     * Runs the periodic checks of the {@link FederatedStanzaSender} through which this stream routes all stanzas for local
      * accounts.
      */
     void tick() {
@@ -265,18 +265,18 @@ final class InboundStanzaHandler {
     }
 
     /**
-     * Returns the {@link RemoteSender} that the router sees as the source of a stanza. All stanzas for local accounts
+     * Returns the {@link FederatedStanzaSender} that the router sees as the source of a stanza. All stanzas for local accounts
      * share one instance. Stanzas for services, such as rooms, get one instance per sender address, because services
      * use the source to tell users apart.
      */
-    private RemoteSender sender(Jid from, boolean toAccounts) {
+    private FederatedStanzaSender sender(Jid from, boolean toAccounts) {
         if (toAccounts) {
             if (streamSender.isClosed()) {
                 streamSender = newSender(streamSender.address(), true);
             }
             return streamSender;
         }
-        RemoteSender sender = serviceSenders.get(from);
+        FederatedStanzaSender sender = serviceSenders.get(from);
         if (sender == null || sender.isClosed()) {
             sender = newSender(from, false);
             serviceSenders.put(from, sender);
@@ -284,12 +284,12 @@ final class InboundStanzaHandler {
         return sender;
     }
 
-    private RemoteSender newSender(Jid address, boolean numbered) {
-        return new RemoteSender(
+    private FederatedStanzaSender newSender(Jid address, boolean numbered) {
+        return new FederatedStanzaSender(
                 address,
                 numbered,
                 this,
-                new RemoteSenderReplyStream(connection, services.endpoints().router()),
+                new FederatedSenderReplyStream(connection, services.endpoints().router()),
                 services.endpoints());
     }
 

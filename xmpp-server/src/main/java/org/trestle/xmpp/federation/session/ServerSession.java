@@ -16,7 +16,7 @@ import org.trestle.xmpp.federation.stream.ServerStreamElements;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
-import org.trestle.xmpp.stream.StreamXml;
+import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
 import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.StartTag;
 import org.trestle.xmpp.xml.Token;
@@ -71,7 +71,7 @@ public final class ServerSession implements ServerConnection.Handler {
         ON
     }
 
-    private final FederationServices services;
+    private final S2sSessionDependencies services;
     private final EstablishedStream stream;
     private final ServerConnection connection;
     private final InboundStanzaHandler inbound;
@@ -90,7 +90,7 @@ public final class ServerSession implements ServerConnection.Handler {
     private long receivedNanos;
     private long keepAliveNanos;
 
-    public ServerSession(FederationServices services, EstablishedStream stream) {
+    public ServerSession(S2sSessionDependencies services, EstablishedStream stream) {
         this.services = services;
         this.stream = stream;
         this.connection = stream.connection();
@@ -149,7 +149,7 @@ public final class ServerSession implements ServerConnection.Handler {
     }
 
     private String key(String id) {
-        return HandledCounts.key(stream.pair().remote(), id);
+        return ReplicatedHandledStanzaCounts.key(stream.pair().remote(), id);
     }
 
     private static String count(int handled) {
@@ -234,7 +234,7 @@ public final class ServerSession implements ServerConnection.Handler {
         }
         // Replicate the stream's ID to the standby node before confirming it, so that the peer can resume the stream
         // even if this node fails.
-        String id = StreamXml.newId();
+        String id = StreamLevelXmlBuilder.newId();
         CompletableFuture<Boolean> replicated = new CompletableFuture<>();
         services.counts().replicate(key(id), 0, () -> replicated.complete(true));
         connection.deadline(NEGOTIATION_TIMEOUT, "the cluster did not answer; connect again");

@@ -28,13 +28,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamError;
-import org.trestle.xmpp.stream.StreamXml;
-import org.trestle.xmpp.stream.transport.InputController;
+import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
+import org.trestle.xmpp.stream.transport.InboundFlowController;
 import org.trestle.xmpp.stream.transport.OutputBatcher;
 import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.StartTag;
@@ -75,7 +75,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
     private final ConnectionBufferLimiter guard;
     private final Tokenizer tokenizer = new Tokenizer(XmlLimits.BEFORE_AUTHENTICATION);
     private final OutputBatcher output = new OutputBatcher(this::context, false);
-    private final InputController input;
+    private final InboundFlowController input;
     private final Set<Object> pausedBy = new HashSet<>(2);
     private XmlLimits limits = XmlLimits.BEFORE_AUTHENTICATION;
     private @Nullable ChannelHandlerContext context;
@@ -88,11 +88,11 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
     private boolean received;
 
     /** Creates a connection that handles no input until {@link #start} is called. */
-    public ServerConnection(Channel channel, ConnectionPeer peer, BufferBudgets buffers) {
+    public ServerConnection(Channel channel, ConnectionPeer peer, ConnectionResourceBudgets buffers) {
         this.channel = channel;
         this.peer = peer;
         this.guard = ConnectionBufferLimiter.install(channel, buffers);
-        this.input = new InputController(this::next, this::receive, channel.config()::setAutoRead);
+        this.input = new InboundFlowController(this::next, this::receive, channel.config()::setAutoRead);
         guard.measure(tokenizer::capacity);
     }
 
@@ -329,9 +329,9 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         outputClosed = true;
-        output.xml((headerSent ? "" : ServerStreamElements.header(null, null, StreamXml.newId()))
-                + (error == null ? "" : StreamXml.error(error))
-                + StreamXml.END);
+        output.xml((headerSent ? "" : ServerStreamElements.header(null, null, StreamLevelXmlBuilder.newId()))
+                + (error == null ? "" : StreamLevelXmlBuilder.error(error))
+                + StreamLevelXmlBuilder.END);
         output.flushBatch();
         input.readUntilClosed();
         schedule(CLOSE_TIMEOUT, output::discard);

@@ -25,7 +25,7 @@ public record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, S
     public static final int MAX_HOPS = 3;
 
     public Envelope(Stanza stanza, @Nullable StanzaSource source, int hops) {
-        this(stanza, source, hops, PresenceOrigin.session(source), 0);
+        this(stanza, source, hops, PresenceSenderIdentity.session(source), 0);
     }
 
     /** Wraps a stanza that has just been received from its sender. */

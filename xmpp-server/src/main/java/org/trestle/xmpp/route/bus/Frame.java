@@ -13,14 +13,14 @@ public sealed interface Frame {
      * A routed stanza.
      *
      * @param hops how often it has already been forwarded or rerouted
-     * @param endpoint the session or connection that it is for; null with {@link RecipientMode#ADDRESS}
+     * @param endpoint the session or connection that it is for; null with {@link RecipientSelectionMode#ADDRESS}
      * @param session the sender's session ID, for presence and numbered stanzas; otherwise empty
      * @param number the sender's sequence number for duplicate detection, or 0 if there is none
      * @param sender the priority of the original sender; null for the server's own stanzas and in frames of earlier
      *     releases
      */
     record RoutedStanza(
-            RecipientMode recipient,
+            RecipientSelectionMode recipient,
             int hops,
             @Nullable String endpoint,
             String session,
@@ -29,7 +29,7 @@ public sealed interface Frame {
             @Nullable Priority sender)
             implements Frame {
         public RoutedStanza(
-                RecipientMode recipient,
+                RecipientSelectionMode recipient,
                 int hops,
                 @Nullable String endpoint,
                 String session,
@@ -72,5 +72,5 @@ public sealed interface Frame {
      * Reports that available or unavailable presence from {@code from} was delivered to the component address
      * {@code to}. This frame goes to the nodes that have other connections of the same component.
      */
-    record PresenceSeen(boolean available, PresenceOrigin from, Jid to) implements Frame {}
+    record PresenceSeen(boolean available, PresenceSenderIdentity from, Jid to) implements Frame {}
 }

@@ -15,14 +15,14 @@ import org.trestle.xmpp.stanza.StanzaCodec;
  * Encodes and decodes routing frames.
  *
  * <p>A stanza frame starts with three bytes: the version and frame type; the stanza's kind and type; and the
- * {@link RecipientMode}, the hop count and flags for the optional fields. Then follow to, from, the target endpoint, the
+ * {@link RecipientSelectionMode}, the hop count and flags for the optional fields. Then follow to, from, the target endpoint, the
  * sender's session, the sequence number, the ID and the language. The unchanged payload fills the rest of the frame.
  * Strings and numbers are encoded by {@link StanzaCodec}. A tracked stanza is preceded by its queue ID (64 bits) and
  * position (32 bits).
  *
  * <p>The bits above the lower 32 of the sequence number hold the priority of the sender. Earlier releases ignore them.
  */
-@SuppressWarnings("EnumOrdinal") // The ordinals of RecipientMode are part of the frame format.
+@SuppressWarnings("EnumOrdinal") // The ordinals of RecipientSelectionMode are part of the frame format.
 public final class FrameCodec {
 
     private static final int HAS_ID = 0x10;
@@ -69,7 +69,7 @@ public final class FrameCodec {
                 | (numberAndPriority == 0 ? 0 : HAS_NUMBER));
         StanzaCodec.text(out, to);
         StanzaCodec.text(out, from);
-        if (routed.recipient() != RecipientMode.ADDRESS) {
+        if (routed.recipient() != RecipientSelectionMode.ADDRESS) {
             String endpoint = routed.endpoint();
             StanzaCodec.text(out, endpoint == null ? "" : endpoint);
         }
@@ -163,7 +163,7 @@ public final class FrameCodec {
                 case FrameType.PRESENCE_AVAILABLE, FrameType.PRESENCE_UNAVAILABLE ->
                     new Frame.PresenceSeen(
                             kind == FrameType.PRESENCE_AVAILABLE,
-                            new PresenceOrigin(Jid.of(StanzaCodec.text(in)), StanzaCodec.text(in)),
+                            new PresenceSenderIdentity(Jid.of(StanzaCodec.text(in)), StanzaCodec.text(in)),
                             Jid.of(StanzaCodec.text(in)));
                 default -> throw new IllegalArgumentException("unknown frame type " + kind);
             };
@@ -175,10 +175,10 @@ public final class FrameCodec {
     private static Frame.RoutedStanza routed(ByteBuf in) {
         int kindAndType = in.readByte();
         int flags = in.readByte();
-        RecipientMode recipient = RecipientMode.of(flags & 3);
+        RecipientSelectionMode recipient = RecipientSelectionMode.of(flags & 3);
         Jid to = Jid.of(StanzaCodec.text(in));
         Jid from = Jid.of(StanzaCodec.text(in));
-        String endpoint = recipient == RecipientMode.ADDRESS ? null : StanzaCodec.text(in);
+        String endpoint = recipient == RecipientSelectionMode.ADDRESS ? null : StanzaCodec.text(in);
         String session = (flags & HAS_SESSION) == 0 ? "" : StanzaCodec.text(in);
         long numberAndPriority = (flags & HAS_NUMBER) == 0 ? 0 : StanzaCodec.number(in);
         int priority = (int) (numberAndPriority >>> Integer.SIZE) & 3;

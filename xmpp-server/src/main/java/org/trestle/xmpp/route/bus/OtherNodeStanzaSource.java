@@ -23,7 +23,7 @@ public final class OtherNodeStanzaSource implements StanzaSource {
      * @param queueId the ID of the resend queue on the sending node
      * @param number the stanza's position in that queue
      */
-    public record Receipt(ComponentReceipts receipts, long queueId, int number) {}
+    public record Receipt(ComponentDeliveryAckSender receipts, long queueId, int number) {}
 
     /**
      * @param session the sender's session ID, or empty if it has none or it is unknown

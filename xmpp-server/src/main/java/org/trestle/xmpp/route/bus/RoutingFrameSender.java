@@ -45,7 +45,7 @@ public final class RoutingFrameSender {
      * for a session is buffered. A stanza for a component fails instead, so that the caller can try another connection
      * of the component immediately.
      */
-    public boolean send(NodeId node, RecipientMode recipient, @Nullable String endpoint, Envelope envelope) {
+    public boolean send(NodeId node, RecipientSelectionMode recipient, @Nullable String endpoint, Envelope envelope) {
         if (!admits(node, envelope)) {
             return false;
         }
@@ -65,7 +65,8 @@ public final class RoutingFrameSender {
         return bus.admits(node, size, signaling ? Priority.ACCOUNT : sender);
     }
 
-    private static Frame.RoutedStanza routed(RecipientMode recipient, @Nullable String endpoint, Envelope envelope) {
+    private static Frame.RoutedStanza routed(
+            RecipientSelectionMode recipient, @Nullable String endpoint, Envelope envelope) {
         String session =
                 envelope.stanza() instanceof Presence || envelope.sequenceNumber() != 0 ? envelope.session() : "";
         return new Frame.RoutedStanza(
@@ -102,7 +103,7 @@ public final class RoutingFrameSender {
      * {@code ComponentResendQueue}). The stanza is buffered while the link is down.
      */
     public boolean send(ComponentConnectionEntry to, Envelope envelope, long queueId, int number) {
-        Frame.RoutedStanza routed = routed(RecipientMode.ONLY, to.connection(), envelope);
+        Frame.RoutedStanza routed = routed(RecipientSelectionMode.ONLY, to.connection(), envelope);
         ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Tracked(queueId, number, routed));
         return sent(to.node(), envelope, bus.sendOrQueue(to.node(), frame));
     }

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.endpoint.SessionMemory;
+import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
 
@@ -66,7 +66,7 @@ final class ClosingConnectionBuffer {
     }
 
     private final Supplier<EventExecutor> currentLoop;
-    private final SessionMemory memory;
+    private final SessionMemoryBudgets memory;
     private final StanzaBouncer bounces;
     private final ComponentResendQueue.Rerouter next;
     private final Map<String, Closing> byDomain = new ConcurrentHashMap<>();
@@ -78,7 +78,7 @@ final class ClosingConnectionBuffer {
      */
     ClosingConnectionBuffer(
             Supplier<EventExecutor> currentLoop,
-            SessionMemory memory,
+            SessionMemoryBudgets memory,
             StanzaBouncer bounces,
             ComponentResendQueue.Rerouter next) {
         this.currentLoop = currentLoop;

@@ -2,12 +2,12 @@ package org.trestle.xmpp.route.component;
 
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.route.bus.Envelope;
-import org.trestle.xmpp.route.bus.RecipientMode;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
 
@@ -16,7 +16,7 @@ import org.trestle.xmpp.route.delivery.StanzaDispatcher;
  * loop.
  */
 final class ComponentConnectionSelector {
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final StanzaDispatcher delivery;
     private final StanzaBouncer bounces;
     private final ComponentReconnectBuffer reconnectBuffer;
@@ -26,7 +26,7 @@ final class ComponentConnectionSelector {
 
     /** @param receiptsEnabled whether other nodes send delivery receipts for components */
     ComponentConnectionSelector(
-            Directory directory,
+            ClusterSessionDirectory directory,
             StanzaDispatcher delivery,
             StanzaBouncer bounces,
             ComponentReconnectBuffer reconnectBuffer,
@@ -60,12 +60,13 @@ final class ComponentConnectionSelector {
             }
         } else if (active == null) {
             routeWithoutConnection(domain, envelope);
-        } else if (active.connection().equals(excludedConnection) || !sendTo(active, RecipientMode.ADDRESS, envelope)) {
+        } else if (active.connection().equals(excludedConnection)
+                || !sendTo(active, RecipientSelectionMode.ADDRESS, envelope)) {
             routeToStandby(domain, envelope, excludedConnection == null ? active.connection() : excludedConnection);
         }
     }
 
-    private boolean sendTo(ComponentConnectionEntry connection, RecipientMode recipient, Envelope envelope) {
+    private boolean sendTo(ComponentConnectionEntry connection, RecipientSelectionMode recipient, Envelope envelope) {
         boolean isTracked = receiptsEnabled.getAsBoolean()
                 && !delivery.isLocal(connection.node())
                 && envelope.hops() <= Envelope.MAX_HOPS;
@@ -88,7 +89,8 @@ final class ComponentConnectionSelector {
         Endpoint draining = reconnectBuffer.isReconnecting(domain)
                 ? endpoints.ofAudience(Endpoint.COMPONENT_AUDIENCE + domain)
                 : null;
-        boolean delivered = draining != null && delivery.deliverLocally(draining, RecipientMode.ONLY, envelope);
+        boolean delivered =
+                draining != null && delivery.deliverLocally(draining, RecipientSelectionMode.ONLY, envelope);
         if (!delivered && !reconnectBuffer.buffer(domain, envelope)) {
             bounces.bounce(envelope.asSent(), StanzaBouncer.COMPONENT_DISCONNECTED);
         }
@@ -106,7 +108,7 @@ final class ComponentConnectionSelector {
             }
         }
         for (ComponentConnectionEntry attachment : directory.attachments(domain)) {
-            if (attachment.index() < below && sendTo(attachment, RecipientMode.ONLY, envelope)) {
+            if (attachment.index() < below && sendTo(attachment, RecipientSelectionMode.ONLY, envelope)) {
                 return;
             }
         }

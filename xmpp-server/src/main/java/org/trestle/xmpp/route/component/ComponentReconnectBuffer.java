@@ -11,9 +11,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
-import org.trestle.xmpp.endpoint.SessionMemory;
+import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.policy.DrainingNodes;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.RouteMeters;
@@ -23,17 +23,17 @@ import org.trestle.xmpp.route.bus.RouteMeters;
  * has redirected it or it has lost its last connection unexpectedly. Each event loop has its own queue per component,
  * which preserves the order.
  */
-final class ComponentReconnectBuffer implements Directory.Listener {
+final class ComponentReconnectBuffer implements ClusterSessionDirectory.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(ComponentReconnectBuffer.class);
     private static final int RECONNECT_TIMEOUT_SECONDS = 10;
     /** The buffer limit per event loop and component. Further stanzas are bounced. */
     private static final long MAX_QUEUE_BYTES = 8 << 20;
 
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final DrainingNodes draining;
     private final Supplier<EventExecutor> loop;
     private final Consumer<Envelope> router;
-    private final SessionMemory memory;
+    private final SessionMemoryBudgets memory;
     private final RouteMeters meters;
     /** The components that are expected to reconnect, with the seconds left to do so. */
     private final Map<String, Integer> reconnecting = new ConcurrentHashMap<>();
@@ -59,11 +59,11 @@ final class ComponentReconnectBuffer implements Directory.Listener {
      * @param router routes a released stanza again
      */
     ComponentReconnectBuffer(
-            Directory directory,
+            ClusterSessionDirectory directory,
             DrainingNodes draining,
             Supplier<EventExecutor> loop,
             Consumer<Envelope> router,
-            SessionMemory memory,
+            SessionMemoryBudgets memory,
             RouteMeters meters) {
         this.memory = memory;
         this.directory = directory;
@@ -145,8 +145,8 @@ final class ComponentReconnectBuffer implements Directory.Listener {
     }
 
     @Override
-    public void detached(ComponentConnectionEntry attachment, Directory.Cause cause) {
-        boolean isExpected = cause != Directory.Cause.CLOSED || draining.contains(attachment.node());
+    public void detached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
+        boolean isExpected = cause != ClusterSessionDirectory.Cause.CLOSED || draining.contains(attachment.node());
         if (isExpected && directory.active(attachment.domain()) == null) {
             expectReconnect(attachment.domain());
         }

@@ -13,11 +13,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.Budget;
-import org.trestle.xmpp.endpoint.SessionMemory;
+import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
@@ -52,7 +52,7 @@ final class ComponentResendQueue {
         final long id;
         final EventExecutor loop;
         final ComponentConnectionEntry to;
-        final Budget budget;
+        final ResourceBudget budget;
         /** The stanzas without a receipt, oldest first. */
         final Deque<Envelope> unconfirmed = new ArrayDeque<>();
 
@@ -69,7 +69,7 @@ final class ComponentResendQueue {
 
         int secondsWithoutReceipt;
 
-        ConnectionQueue(long id, EventExecutor loop, ComponentConnectionEntry to, Budget budget) {
+        ConnectionQueue(long id, EventExecutor loop, ComponentConnectionEntry to, ResourceBudget budget) {
             this.budget = budget;
             this.id = id;
             this.loop = loop;
@@ -89,10 +89,10 @@ final class ComponentResendQueue {
         }
     }
 
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final RoutingFrameSender link;
     private final ComponentReconnectBuffer reconnectBuffer;
-    private final SessionMemory memory;
+    private final SessionMemoryBudgets memory;
     private final Rerouter rerouter;
     private final Consumer<Envelope> onUnknownOutcome;
     private final Map<Long, ConnectionQueue> queues = new ConcurrentHashMap<>();
@@ -115,10 +115,10 @@ final class ComponentResendQueue {
 
     /** @param onUnknownOutcome handles a stanza whose delivery outcome cannot be determined */
     ComponentResendQueue(
-            Directory directory,
+            ClusterSessionDirectory directory,
             RoutingFrameSender link,
             ComponentReconnectBuffer reconnectBuffer,
-            SessionMemory memory,
+            SessionMemoryBudgets memory,
             Rerouter rerouter,
             Consumer<Envelope> onUnknownOutcome) {
         this.memory = memory;

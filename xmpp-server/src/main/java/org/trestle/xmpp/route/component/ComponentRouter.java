@@ -9,15 +9,15 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.policy.DrainingNodes;
-import org.trestle.xmpp.route.bus.ComponentReceipts;
+import org.trestle.xmpp.route.bus.ComponentDeliveryAckSender;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
@@ -34,14 +34,14 @@ import org.trestle.xmpp.stanza.Stanza;
  * acknowledgements, so a stanza counts as delivered once it is written to the component's socket. Until then, the
  * sender's node can resend it to the next connection. Thread-safe.
  */
-public final class ComponentRouter implements ComponentDelivery, Directory.Listener {
+public final class ComponentRouter implements ComponentDelivery, ClusterSessionDirectory.Listener {
     private final Cluster cluster;
     private final RoutingFrameSender link;
-    private final ComponentReceipts receipts;
+    private final ComponentDeliveryAckSender receipts;
     private final ComponentReconnectBuffer reconnectBuffer;
     private final ComponentResendQueue resendQueue;
     private final ClosingConnectionBuffer closingConnections;
-    private final List<Subscription> subscriptions;
+    private final List<ListenerRegistration> subscriptions;
     /** Whether all nodes send delivery receipts for components. */
     private volatile boolean receiptsEnabled;
 
@@ -55,8 +55,8 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
             Consumer<Envelope> onUnknownOutcome) {
         this.cluster = parts.cluster();
         this.link = link;
-        Directory directory = cluster.directory();
-        receipts = new ComponentReceipts(link);
+        ClusterSessionDirectory directory = cluster.directory();
+        receipts = new ComponentDeliveryAckSender(link);
         reconnectBuffer = new ComponentReconnectBuffer(
                 directory,
                 new DrainingNodes(cluster.tables()),
@@ -203,6 +203,6 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
     }
 
     public void close() {
-        subscriptions.forEach(Subscription::close);
+        subscriptions.forEach(ListenerRegistration::close);
     }
 }

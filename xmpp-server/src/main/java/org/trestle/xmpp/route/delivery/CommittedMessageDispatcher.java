@@ -35,7 +35,7 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
     private final FailoverRouting failover;
     private final RouteMeters meters;
     private final Consumer<ClientSession> beforeDelivery;
-    private final UnappliedMessages unapplied;
+    private final ArchivedMessageResendBuffer unapplied;
 
     /**
      * Creates the dispatcher.
@@ -58,7 +58,7 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
         this.failover = failover;
         this.meters = meters;
         this.beforeDelivery = beforeDelivery;
-        this.unapplied = new UnappliedMessages(cluster, timers, failover);
+        this.unapplied = new ArchivedMessageResendBuffer(cluster, timers, failover);
     }
 
     /** Returns whether the session is on this node, or this node is its standby. */

@@ -5,10 +5,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.route.bus.PresenceOrigin;
+import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 
 /**
  * Records which senders' available presence was delivered to which recipients on this node, indexed in both directions.
@@ -25,7 +25,7 @@ final class DeliveredPresenceIndex {
      */
     record Watcher(String audience, Jid to) {}
 
-    private record ReceivedPresence(PresenceOrigin from, Jid to) {
+    private record ReceivedPresence(PresenceSenderIdentity from, Jid to) {
         /**
          * Estimates the heap that this entry occupies, in bytes, including its record in the index by sender. Short
          * addresses are not counted, because their objects are shared with the sessions.
@@ -46,13 +46,13 @@ final class DeliveredPresenceIndex {
      */
     private static final int FEW_ENTRIES = 4;
 
-    private final Map<PresenceOrigin, Set<Watcher>> watchersBySender = new ConcurrentHashMap<>();
+    private final Map<PresenceSenderIdentity, Set<Watcher>> watchersBySender = new ConcurrentHashMap<>();
     private final Map<String, Set<ReceivedPresence>> receivedByAudience = new ConcurrentHashMap<>();
     private final int maxPerAudience;
-    private final Budget budget;
+    private final ResourceBudget budget;
 
     /** @param maxPerAudience the maximum number of senders whose presence is tracked for one session or component */
-    DeliveredPresenceIndex(int maxPerAudience, Budget budget) {
+    DeliveredPresenceIndex(int maxPerAudience, ResourceBudget budget) {
         this.budget = budget;
         this.maxPerAudience = maxPerAudience;
     }
@@ -62,7 +62,7 @@ final class DeliveredPresenceIndex {
      * recipient has a limit on its entries. An anonymous sender that is already tracked for {@link #FEW_ENTRIES} or
      * more recipients is admitted only up to half of that limit.
      */
-    boolean admits(PresenceOrigin from, Watcher receiver, Priority sender) {
+    boolean admits(PresenceSenderIdentity from, Watcher receiver, Priority sender) {
         ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
         Set<ReceivedPresence> existing = receivedByAudience.getOrDefault(receiver.audience, Set.of());
         if (existing.contains(entry)) {
@@ -80,7 +80,7 @@ final class DeliveredPresenceIndex {
         return admitted;
     }
 
-    boolean hasFewEntries(PresenceOrigin from) {
+    boolean hasFewEntries(PresenceSenderIdentity from) {
         return watchersBySender.getOrDefault(from, Set.of()).size() < FEW_ENTRIES;
     }
 
@@ -88,7 +88,7 @@ final class DeliveredPresenceIndex {
      * Records that a recipient has received a sender's available presence. Returns false if the index has no room; see
      * {@link #admits}.
      */
-    boolean add(PresenceOrigin from, Watcher receiver, Priority sender) {
+    boolean add(PresenceSenderIdentity from, Watcher receiver, Priority sender) {
         if (!admits(from, receiver, sender)) {
             return false;
         }
@@ -104,7 +104,7 @@ final class DeliveredPresenceIndex {
     }
 
     /** Removes an entry and returns whether it existed. */
-    boolean remove(PresenceOrigin from, Watcher receiver) {
+    boolean remove(PresenceSenderIdentity from, Watcher receiver) {
         removeReceived(from, receiver);
         Set<Watcher> receivers = watchersBySender.get(from);
         boolean existed = receivers != null && receivers.contains(receiver);
@@ -113,7 +113,7 @@ final class DeliveredPresenceIndex {
     }
 
     /** Removes and returns all recipients of this sender's presence. */
-    Set<Watcher> removeSender(PresenceOrigin from) {
+    Set<Watcher> removeSender(PresenceSenderIdentity from) {
         Set<Watcher> receivers = watchersBySender.remove(from);
         if (receivers == null) {
             return Set.of();
@@ -124,7 +124,7 @@ final class DeliveredPresenceIndex {
         return receivers;
     }
 
-    private void removeReceived(PresenceOrigin from, Watcher receiver) {
+    private void removeReceived(PresenceSenderIdentity from, Watcher receiver) {
         ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
         receivedByAudience.computeIfPresent(receiver.audience, (audience, entries) -> {
             if (entries.contains(entry)) {
@@ -155,7 +155,7 @@ final class DeliveredPresenceIndex {
         return (entries != null && entries.size() >= maxPerAudience) || !budget.admits(ENTRY_BYTES, Priority.ACCOUNT);
     }
 
-    boolean contains(PresenceOrigin from, Watcher receiver) {
+    boolean contains(PresenceSenderIdentity from, Watcher receiver) {
         Set<Watcher> receivers = watchersBySender.get(from);
         return receivers != null && receivers.contains(receiver);
     }
@@ -168,7 +168,7 @@ final class DeliveredPresenceIndex {
     }
 
     /** Returns all tracked senders. The caller uses this to find the addresses of a component that has disconnected. */
-    Set<PresenceOrigin> senders() {
+    Set<PresenceSenderIdentity> senders() {
         return watchersBySender.keySet();
     }
 
@@ -176,7 +176,7 @@ final class DeliveredPresenceIndex {
      * Calls {@code fromAndTo} with the sender and the recipient address of each available presence that a session or
      * component has received.
      */
-    void forEach(String audience, BiConsumer<PresenceOrigin, Jid> fromAndTo) {
+    void forEach(String audience, BiConsumer<PresenceSenderIdentity, Jid> fromAndTo) {
         Set<ReceivedPresence> entries = receivedByAudience.get(audience);
         if (entries != null) {
             entries.forEach(entry -> fromAndTo.accept(entry.from, entry.to));

@@ -8,18 +8,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeBus;
-import org.trestle.xmpp.endpoint.SessionMemory;
+import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.route.bus.Envelope;
-import org.trestle.xmpp.route.bus.RecipientMode;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 
 /**
  * Buffers stanzas for a session whose node was lost and whose client has not resumed yet. Each event loop buffers its
  * own stanzas and later releases them in their original order. If the client does not resume soon, the standby node
  * adopts the session and receives the buffered stanzas.
  */
-public final class FailoverBuffer implements Directory.Listener {
+public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     /** The buffer limit of one event loop. */
     private static final long MAX_LOOP_BYTES = 16 << 20;
 
@@ -28,12 +28,12 @@ public final class FailoverBuffer implements Directory.Listener {
 
     /** Receives the stanzas that are released from the buffer. */
     public interface Listener {
-        void deliver(Binding to, RecipientMode recipient, Envelope envelope);
+        void deliver(Binding to, RecipientSelectionMode recipient, Envelope envelope);
 
-        void ended(String session, RecipientMode recipient, Envelope envelope);
+        void ended(String session, RecipientSelectionMode recipient, Envelope envelope);
     }
 
-    private record BufferedStanza(RecipientMode recipient, Envelope envelope) {}
+    private record BufferedStanza(RecipientSelectionMode recipient, Envelope envelope) {}
 
     /** The stanzas for one session. */
     private static final class SessionQueue {
@@ -47,16 +47,20 @@ public final class FailoverBuffer implements Directory.Listener {
         long bytes;
     }
 
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final NodeBus bus;
-    private final SessionMemory memory;
+    private final SessionMemoryBudgets memory;
     private final Predicate<String> isIncoming;
     private final Listener listener;
     private final Map<EventExecutor, LoopBuffer> buffersByLoop = new ConcurrentHashMap<>();
 
     /** @param isIncoming whether a session is migrating to this node */
     public FailoverBuffer(
-            Directory directory, NodeBus bus, SessionMemory memory, Predicate<String> isIncoming, Listener listener) {
+            ClusterSessionDirectory directory,
+            NodeBus bus,
+            SessionMemoryBudgets memory,
+            Predicate<String> isIncoming,
+            Listener listener) {
         this.memory = memory;
         this.directory = directory;
         this.bus = bus;
@@ -72,7 +76,7 @@ public final class FailoverBuffer implements Directory.Listener {
      * @param mayBeArriving whether the stanza was routed to this node although the session is not registered here. The
      *     stanza is then buffered if the session is migrating to this node.
      */
-    boolean buffer(Binding to, RecipientMode recipient, Envelope envelope, boolean mayBeArriving) {
+    boolean buffer(Binding to, RecipientSelectionMode recipient, Envelope envelope, boolean mayBeArriving) {
         if (bus.hasPendingReturns()) {
             bus.returnFramesNow(); // Reroute the older stanzas that the node bus could not deliver first.
         }
@@ -144,7 +148,7 @@ public final class FailoverBuffer implements Directory.Listener {
         }
     }
 
-    private void redeliver(Binding of, RecipientMode recipient, Envelope envelope) {
+    private void redeliver(Binding of, RecipientSelectionMode recipient, Envelope envelope) {
         Binding now = directory.binding(of.account(), of.resource());
         if (now != null && now.session().equals(of.session())) {
             listener.deliver(now, recipient, envelope);
@@ -168,7 +172,7 @@ public final class FailoverBuffer implements Directory.Listener {
     }
 
     @Override
-    public void unbound(Binding binding, Directory.@Nullable Cause cause) {
+    public void unbound(Binding binding, ClusterSessionDirectory.@Nullable Cause cause) {
         releaseAll(binding);
     }
 }

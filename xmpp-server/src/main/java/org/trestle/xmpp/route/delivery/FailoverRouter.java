@@ -5,7 +5,7 @@ import java.util.Set;
 import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
-import org.trestle.xmpp.route.bus.RecipientMode;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
@@ -56,7 +56,8 @@ public final class FailoverRouter implements FailoverRouting {
 
     @Override
     public void routeWhenServing(String session, Stanza stanza, String sender, int number) {
-        if (!link.keepUntilServing(new Frame.RoutedStanza(RecipientMode.ONLY, 0, session, sender, number, stanza))) {
+        if (!link.keepUntilServing(
+                new Frame.RoutedStanza(RecipientSelectionMode.ONLY, 0, session, sender, number, stanza))) {
             meters.dropped(StanzaDropReason.FRAME);
         }
     }

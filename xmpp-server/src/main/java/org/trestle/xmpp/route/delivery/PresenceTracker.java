@@ -9,13 +9,13 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -24,7 +24,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
-import org.trestle.xmpp.route.bus.PresenceOrigin;
+import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.session.ClientSession;
@@ -39,9 +39,9 @@ import org.trestle.xmpp.stanza.Presence;
  * <p>A component can have connections on several nodes. All of these nodes track the presence delivered to it, so that
  * whichever connection is active when the sender ends gets the unavailable presence.
  */
-public final class PresenceTracker implements Directory.Listener {
+public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     private final Supplier<NodeId> self;
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final Tables tables;
     private final LocalDomains domains;
     private final Endpoints endpoints;
@@ -49,7 +49,7 @@ public final class PresenceTracker implements Directory.Listener {
     private final RouteMeters meters;
     private final DeliveredPresenceIndex ledger;
     private final Predicate<String> isRemote;
-    private final Set<PresenceOrigin> unverified = ConcurrentHashMap.newKeySet();
+    private final Set<PresenceSenderIdentity> unverified = ConcurrentHashMap.newKeySet();
     private BiConsumer<Endpoint, Presence> unavailableSender = (endpoint, presence) -> {};
 
     /** @param isRemote whether a domain belongs to another server, which sends its users' unavailable presence itself */
@@ -65,8 +65,8 @@ public final class PresenceTracker implements Directory.Listener {
         this.meters = meters;
         this.ledger = new DeliveredPresenceIndex(
                 dependencies.limits().maxTrackedPresences(),
-                new Budget(
-                        Resource.PRESENCE_TRACKING,
+                new ResourceBudget(
+                        LimitedResource.PRESENCE_TRACKING,
                         dependencies.limits().memory().presence(),
                         dependencies.registry()));
     }
@@ -89,7 +89,7 @@ public final class PresenceTracker implements Directory.Listener {
                 || from.equals(endpoint.address())) {
             return false;
         }
-        PresenceOrigin sender = PresenceOrigin.of(from, envelope.source());
+        PresenceSenderIdentity sender = PresenceSenderIdentity.of(from, envelope.source());
         return !ledger.hasFewEntries(sender) && !ledger.admits(sender, watcher(endpoint, to), Priority.ANONYMOUS);
     }
 
@@ -97,7 +97,9 @@ public final class PresenceTracker implements Directory.Listener {
     boolean isTracked(Presence presence, @Nullable StanzaSource source, Endpoint endpoint) {
         Jid from = presence.from();
         Jid to = presence.to();
-        return from != null && to != null && ledger.contains(PresenceOrigin.of(from, source), watcher(endpoint, to));
+        return from != null
+                && to != null
+                && ledger.contains(PresenceSenderIdentity.of(from, source), watcher(endpoint, to));
     }
 
     /** Records that an endpoint has received available presence. Runs on the endpoint's event loop. */
@@ -108,7 +110,7 @@ public final class PresenceTracker implements Directory.Listener {
                 && to != null
                 && !from.equals(endpoint.address())
                 && !isFromRemoteUser(from, envelope.priority())) {
-            PresenceOrigin sender = PresenceOrigin.of(from, envelope.source());
+            PresenceSenderIdentity sender = PresenceSenderIdentity.of(from, envelope.source());
             if (!track(sender, watcher(endpoint, to), envelope.priority())) {
                 return;
             }
@@ -139,7 +141,7 @@ public final class PresenceTracker implements Directory.Listener {
         if (from == null || to == null || (source != null && isFromRemoteUser(from, source.priority()))) {
             return true;
         }
-        PresenceOrigin sender = PresenceOrigin.of(from, source);
+        PresenceSenderIdentity sender = PresenceSenderIdentity.of(from, source);
         if (endpoint instanceof ClientSession session) {
             session.management().replication().presenceReceived(false, from, sender.session());
         }
@@ -159,7 +161,7 @@ public final class PresenceTracker implements Directory.Listener {
      * Records that a recipient has received a sender's presence. Returns false if the {@link DeliveredPresenceIndex} is
      * full.
      */
-    private boolean track(PresenceOrigin from, DeliveredPresenceIndex.Watcher watcher, Priority sender) {
+    private boolean track(PresenceSenderIdentity from, DeliveredPresenceIndex.Watcher watcher, Priority sender) {
         if (!ledger.add(from, watcher, sender)) {
             meters.untracked();
             return false;
@@ -185,7 +187,7 @@ public final class PresenceTracker implements Directory.Listener {
     void restorePresenceSenders(ClientSession session, Set<PresenceSender> known) {
         for (PresenceSender each : known) {
             track(
-                    new PresenceOrigin(Jid.of(each.jid()), each.session()),
+                    new PresenceSenderIdentity(Jid.of(each.jid()), each.session()),
                     new DeliveredPresenceIndex.Watcher(session.audience(), session.address()),
                     Priority.ACCOUNT);
         }
@@ -200,9 +202,9 @@ public final class PresenceTracker implements Directory.Listener {
         if (unverified.isEmpty()) {
             return;
         }
-        Set<PresenceOrigin> now = Set.copyOf(unverified);
+        Set<PresenceSenderIdentity> now = Set.copyOf(unverified);
         tables.barrier().thenRun(() -> {
-            for (PresenceOrigin from : now) {
+            for (PresenceSenderIdentity from : now) {
                 if (unverified.remove(from) && !exists(from)) {
                     onSenderEnded(from);
                 }
@@ -210,7 +212,7 @@ public final class PresenceTracker implements Directory.Listener {
         });
     }
 
-    private boolean exists(PresenceOrigin from) {
+    private boolean exists(PresenceSenderIdentity from) {
         if (!domains.test(from.jid().domain())) {
             return directory.active(from.jid().domain()) != null;
         }
@@ -221,7 +223,7 @@ public final class PresenceTracker implements Directory.Listener {
         return now != null && (from.session().isEmpty() || now.session().equals(from.session()));
     }
 
-    private void shareWithOtherConnections(Endpoint endpoint, boolean available, PresenceOrigin from, Jid to) {
+    private void shareWithOtherConnections(Endpoint endpoint, boolean available, PresenceSenderIdentity from, Jid to) {
         if (isComponent(endpoint.audience())) {
             for (ComponentConnectionEntry attachment : directory.attachments(to.domain())) {
                 if (!attachment.node().equals(self.get())) {
@@ -271,11 +273,11 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     @Override
-    public void unbound(Binding binding, Directory.Cause cause) {
+    public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         Jid from = Jid.parse(binding.account() + '/' + binding.resource());
         if (from != null) {
-            onSenderEnded(new PresenceOrigin(from, binding.session()));
-            onSenderEnded(new PresenceOrigin(from, ""));
+            onSenderEnded(new PresenceSenderIdentity(from, binding.session()));
+            onSenderEnded(new PresenceSenderIdentity(from, ""));
         }
     }
 
@@ -301,12 +303,12 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     @Override
-    public void detached(ComponentConnectionEntry attachment, Directory.Cause cause) {
+    public void detached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
         if (!isAttachedHere(attachment.domain())) {
             ledger.removeAudience(audience(attachment.domain()));
         }
         if (directory.active(attachment.domain()) == null) {
-            for (PresenceOrigin from : new ArrayList<>(ledger.senders())) {
+            for (PresenceSenderIdentity from : new ArrayList<>(ledger.senders())) {
                 if (from.jid().domain().equals(attachment.domain())) {
                     onSenderEnded(from);
                 }
@@ -314,7 +316,7 @@ public final class PresenceTracker implements Directory.Listener {
         }
     }
 
-    private void onSenderEnded(PresenceOrigin from) {
+    private void onSenderEnded(PresenceSenderIdentity from) {
         for (DeliveredPresenceIndex.Watcher watcher : ledger.removeSender(from)) {
             Endpoint endpoint = endpoint(watcher.audience());
             if (endpoint != null && !hasPresenceOfSuccessor(from.jid(), watcher)) {
@@ -332,7 +334,7 @@ public final class PresenceTracker implements Directory.Listener {
     private boolean hasPresenceOfSuccessor(Jid from, DeliveredPresenceIndex.Watcher watcher) {
         Binding now =
                 from instanceof FullJid full ? directory.binding(full.bareJid().toString(), full.resource()) : null;
-        return now != null && ledger.contains(new PresenceOrigin(from, now.session()), watcher);
+        return now != null && ledger.contains(new PresenceSenderIdentity(from, now.session()), watcher);
     }
 
     /** Returns the endpoint to notify: the session, or the component's active connection if it is on this node. */

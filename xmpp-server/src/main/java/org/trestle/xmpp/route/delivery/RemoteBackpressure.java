@@ -3,8 +3,8 @@ package org.trestle.xmpp.route.delivery;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -18,7 +18,7 @@ public final class RemoteBackpressure {
     private record Holder(NodeId node, String name) {}
 
     private final Supplier<NodeId> self;
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final Endpoints endpoints;
 
     public RemoteBackpressure(RouterDependencies dependencies) {

@@ -4,7 +4,7 @@ import io.netty.util.concurrent.FastThreadLocal;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
@@ -12,7 +12,7 @@ import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
-import org.trestle.xmpp.route.bus.RecipientMode;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.stanza.Iq;
@@ -29,7 +29,7 @@ import org.trestle.xmpp.stanza.Stanza;
  * outcome. A stanza for a component is bounced too, unless {@code ComponentResendQueue} resends it.
  */
 public final class ReturnedStanzaHandler {
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final LocalDomains domains;
     private final StanzaDispatcher delivery;
     private final UndeliveredStanzaPolicy undelivered;
@@ -46,7 +46,7 @@ public final class ReturnedStanzaHandler {
      *     the stanza itself
      */
     public ReturnedStanzaHandler(
-            Directory directory,
+            ClusterSessionDirectory directory,
             LocalDomains domains,
             StanzaDispatcher delivery,
             UndeliveredStanzaPolicy undelivered,
@@ -142,11 +142,11 @@ public final class ReturnedStanzaHandler {
     }
 
     private void message(Message message, Jid to, Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {
-        boolean copy = routed.recipient() == RecipientMode.EACH;
+        boolean copy = routed.recipient() == RecipientSelectionMode.EACH;
         Envelope rerouted = new Envelope(
                 undelivered.withDelayStamp(message, returnedFrame.at()), null, 1, routed.session(), routed.number());
         Binding currentSession = currentSession(to, routed.endpoint());
-        if (currentSession != null && routed.recipient() != RecipientMode.ADDRESS) {
+        if (currentSession != null && routed.recipient() != RecipientSelectionMode.ADDRESS) {
             if (!delivery.deliverTo(currentSession, routed.recipient(), rerouted)) {
                 router.reroute(rerouted, currentSession.session());
             }

@@ -4,9 +4,9 @@ import io.micrometer.core.instrument.MeterRegistry;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
-import org.trestle.xmpp.endpoint.SessionMemory;
+import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
-import org.trestle.xmpp.policy.PeerPriorities;
 import org.trestle.xmpp.policy.SessionLimits;
 
 /** The dependencies that the parts of the router share. */
@@ -15,7 +15,7 @@ public record RouterDependencies(
         LocalDomains domains,
         Endpoints endpoints,
         SessionLimits limits,
-        PeerPriorities priorities,
-        SessionMemory memory,
+        JidPriorityClassifier priorities,
+        SessionMemoryBudgets memory,
         Timers timers,
         MeterRegistry registry) {}

@@ -4,18 +4,18 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
-import org.trestle.xmpp.endpoint.QueueAdmission;
+import org.trestle.xmpp.endpoint.OutboundQueueLimiter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.PeerPriorities;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
-import org.trestle.xmpp.route.bus.RecipientMode;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RouteOutcome;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
@@ -33,14 +33,14 @@ public final class StanzaDispatcher {
     }
 
     private final Supplier<NodeId> self;
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final Endpoints endpoints;
     private final FailoverBuffer failoverBuffer;
     private final RoutingFrameSender link;
     private final PresenceTracker presenceTracker;
     private final StanzaBouncer bounces;
     private final RouteMeters meters;
-    private final PeerPriorities priorities;
+    private final JidPriorityClassifier priorities;
     private final Rerouter reroute;
 
     public StanzaDispatcher(
@@ -71,7 +71,7 @@ public final class StanzaDispatcher {
      * Delivers to a session on any node, or buffers the stanza while the session fails over. Returns false if the
      * stanza was not handled.
      */
-    public boolean deliverTo(Binding session, RecipientMode recipient, Envelope envelope) {
+    public boolean deliverTo(Binding session, RecipientSelectionMode recipient, Envelope envelope) {
         boolean isLocal = isLocal(session.node());
         Endpoint here = isLocal ? endpoints.get(session.session()) : null;
         // The session may be moving to this node. Another node can apply that move's log entry before this node does,
@@ -93,17 +93,17 @@ public final class StanzaDispatcher {
      * Delivers to an endpoint on the given node. Returns false, without handling the stanza, if the endpoint is missing
      * or unreachable.
      */
-    public boolean deliverTo(NodeId node, String endpoint, RecipientMode recipient, Envelope envelope) {
+    public boolean deliverTo(NodeId node, String endpoint, RecipientSelectionMode recipient, Envelope envelope) {
         if (isLocal(node)) {
             Endpoint here = endpoints.get(endpoint);
             return here != null && deliverLocally(here, recipient, envelope);
         }
         return envelope.hops() <= Envelope.MAX_HOPS
-                && link.send(node, recipient, recipient == RecipientMode.ADDRESS ? null : endpoint, envelope);
+                && link.send(node, recipient, recipient == RecipientSelectionMode.ADDRESS ? null : endpoint, envelope);
     }
 
     /** Delivers a stanza that another node has addressed to a specific endpoint. */
-    public void deliverFromNode(@Nullable String endpoint, RecipientMode recipient, Envelope envelope) {
+    public void deliverFromNode(@Nullable String endpoint, RecipientSelectionMode recipient, Envelope envelope) {
         Endpoint here = endpoint == null ? null : endpoints.get(endpoint);
         if (here == null || !deliverLocally(here, recipient, envelope)) {
             handleMiss(endpoint == null ? "" : endpoint, here, recipient, envelope);
@@ -111,7 +111,7 @@ public final class StanzaDispatcher {
     }
 
     /** Delivers to a local endpoint on its event loop. Returns false if that loop has shut down. */
-    public boolean deliverLocally(Endpoint endpoint, RecipientMode recipient, Envelope envelope) {
+    public boolean deliverLocally(Endpoint endpoint, RecipientSelectionMode recipient, Envelope envelope) {
         boolean onLoop = endpoint.loop().inEventLoop();
         // Deliver inline only if this cannot overtake a queued delivery. An archived message that is still queued for
         // the endpoint may be an earlier message from the same sender.
@@ -121,7 +121,7 @@ public final class StanzaDispatcher {
         }
         Stanza stanza = envelope.stanza();
         Priority sender = senderOf(envelope);
-        boolean refusable = sender != null && QueueAdmission.isRefusable(stanza, sender);
+        boolean refusable = sender != null && OutboundQueueLimiter.isRefusable(stanza, sender);
         if (!endpoint.congestion().reserve(stanza, sender != null && refusable ? sender : Priority.RESERVED)) {
             if (refusable) {
                 refuse(endpoint, envelope);
@@ -159,7 +159,7 @@ public final class StanzaDispatcher {
         return envelope.source() == null ? priorities.ofUnknownSender(envelope.stanza()) : envelope.priority();
     }
 
-    private void deliver(Endpoint endpoint, RecipientMode recipient, Envelope envelope) {
+    private void deliver(Endpoint endpoint, RecipientSelectionMode recipient, Envelope envelope) {
         Stanza stanza = envelope.stanza();
         if (endpoint instanceof ClientSession session && session.isOvertaken(stanza, envelope.hops())) {
             overtaken(recipient, stanza);
@@ -169,15 +169,15 @@ public final class StanzaDispatcher {
     }
 
     /** Drops or bounces a stanza that a later one of the same sender has overtaken. */
-    private void overtaken(RecipientMode recipient, Stanza stanza) {
-        if (stanza instanceof Presence || recipient == RecipientMode.EACH) {
+    private void overtaken(RecipientSelectionMode recipient, Stanza stanza) {
+        if (stanza instanceof Presence || recipient == RecipientSelectionMode.EACH) {
             meters.dropped(StanzaDropReason.OVERTAKEN);
         } else {
             bounces.bounce(stanza, StanzaBouncer.OVERTAKEN);
         }
     }
 
-    private void deliverInOrder(Endpoint endpoint, RecipientMode recipient, Envelope envelope) {
+    private void deliverInOrder(Endpoint endpoint, RecipientSelectionMode recipient, Envelope envelope) {
         Stanza stanza = envelope.stanza();
         Presence presence = stanza instanceof Presence given ? given : null;
         if (envelope.sequenceNumber() != 0 && !endpoint.isNew(envelope.session(), envelope.sequenceNumber())) {
@@ -205,7 +205,11 @@ public final class StanzaDispatcher {
         Endpoint.Delivery delivery = presence != null && presence.type() == Presence.Type.PROBE
                 ? endpoint.handleProbe(presence, envelope.source())
                 : endpoint.deliver(
-                        stanza, envelope.source(), recipient == RecipientMode.EACH, senderOf(envelope), envelope);
+                        stanza,
+                        envelope.source(),
+                        recipient == RecipientSelectionMode.EACH,
+                        senderOf(envelope),
+                        envelope);
         if (delivery == Endpoint.Delivery.REFUSED && wasAvailable) {
             // The unavailable presence did not fit into the recipient's queue. Deliver it without its payload, so that
             // the recipient does not keep showing the sender as available.
@@ -240,7 +244,7 @@ public final class StanzaDispatcher {
 
     /**
      * Drops the stanza and closes the recipient's stream. Called when the recipient's queue is full, and the stanza is
-     * of a kind that cannot be bounced instead; see {@link QueueAdmission#isRefusable}.
+     * of a kind that cannot be bounced instead; see {@link OutboundQueueLimiter#isRefusable}.
      */
     private void overrun(Endpoint endpoint, Envelope envelope) {
         skipped(endpoint, envelope);
@@ -261,7 +265,8 @@ public final class StanzaDispatcher {
      *
      * @param tried the local endpoint with that ID, if there was one
      */
-    private void handleMiss(String endpoint, @Nullable Endpoint tried, RecipientMode recipient, Envelope envelope) {
+    private void handleMiss(
+            String endpoint, @Nullable Endpoint tried, RecipientSelectionMode recipient, Envelope envelope) {
         if (OtherNodeStanzaSource.isTrackedBySender(envelope)) {
             return;
         }
@@ -290,8 +295,8 @@ public final class StanzaDispatcher {
     }
 
     /** Drops, bounces or reroutes a stanza whose endpoint has ended. */
-    public void endpointEnded(String endpoint, RecipientMode recipient, Envelope envelope) {
-        if (recipient == RecipientMode.EACH) {
+    public void endpointEnded(String endpoint, RecipientSelectionMode recipient, Envelope envelope) {
+        if (recipient == RecipientSelectionMode.EACH) {
             meters.dropped(StanzaDropReason.COPY);
         } else if (envelope.hops() > Envelope.MAX_HOPS) {
             bounces.bounce(envelope.stanza(), StanzaBouncer.RECIPIENT_MOVED);

@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.bus.RouteMeters;
@@ -23,11 +23,11 @@ import org.trestle.xmpp.xml.XmlWriter;
 public final class UndeliveredStanzaPolicy {
     private static final String DELAY = "urn:xmpp:delay";
 
-    private final Directory directory;
+    private final ClusterSessionDirectory directory;
     private final StanzaBouncer bounces;
     private final RouteMeters meters;
 
-    public UndeliveredStanzaPolicy(Directory directory, StanzaBouncer bounces, RouteMeters meters) {
+    public UndeliveredStanzaPolicy(ClusterSessionDirectory directory, StanzaBouncer bounces, RouteMeters meters) {
         this.directory = directory;
         this.bounces = bounces;
         this.meters = meters;

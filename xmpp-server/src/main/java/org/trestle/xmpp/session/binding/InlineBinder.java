@@ -8,14 +8,14 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.policy.ConflictPolicy;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.InlineBindHandler;
-import org.trestle.xmpp.session.PreSessionStreamHooks;
+import org.trestle.xmpp.session.StreamNegotiationHooks;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamListener;
 import org.trestle.xmpp.stream.XmppStream;
@@ -32,13 +32,17 @@ final class InlineBinder implements InlineBindOperations {
         CompletionStage<BindResult> bind(XmppStream stream, BareJid account, String resource, ConflictPolicy policy);
     }
 
-    private final Directory directory;
-    private final PreSessionStreamHooks features;
+    private final ClusterSessionDirectory directory;
+    private final StreamNegotiationHooks features;
     private final Duration idleTimeout;
     private final BindOperation binder;
     private final RandomIdGenerator names = new RandomIdGenerator();
 
-    InlineBinder(Directory directory, PreSessionStreamHooks features, Duration idleTimeout, BindOperation binder) {
+    InlineBinder(
+            ClusterSessionDirectory directory,
+            StreamNegotiationHooks features,
+            Duration idleTimeout,
+            BindOperation binder) {
         this.directory = directory;
         this.features = features;
         this.idleTimeout = idleTimeout;

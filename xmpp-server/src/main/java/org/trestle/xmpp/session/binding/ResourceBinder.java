@@ -7,19 +7,19 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Directory;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
-import org.trestle.xmpp.policy.CommitErrors;
+import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.policy.ConflictPolicy;
 import org.trestle.xmpp.policy.SessionSettings;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.PreSessionStreamHooks;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.session.SessionLifecycle;
 import org.trestle.xmpp.session.Sessions;
+import org.trestle.xmpp.session.StreamNegotiationHooks;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stream.XmppStream;
@@ -52,7 +52,7 @@ final class ResourceBinder {
      * Creates the binder.
      *
      * @param isInfrastructure tests whether an account belongs to a program such as the Jitsi focus; see
-     *     {@link PreSessionStreamHooks#isInfrastructure}
+     *     {@link StreamNegotiationHooks#isInfrastructure}
      */
     ResourceBinder(
             Sessions sessions,
@@ -151,7 +151,7 @@ final class ResourceBinder {
     }
 
     private void claim(BindRequest claim, FullJid jid) {
-        Directory directory = cluster.directory();
+        ClusterSessionDirectory directory = cluster.directory();
         String account = jid.bareJid().toString();
         Binding previous = directory.binding(account, jid.resource());
         int maxSessions = settings.maxSessions();
@@ -161,7 +161,7 @@ final class ResourceBinder {
                     "this account has reached its limit of " + maxSessions + " sessions")));
             return;
         }
-        if (previous == null && !cluster.tables().admits(Resource.STATE_SESSIONS, sessions.priorityOf(jid))) {
+        if (previous == null && !cluster.tables().admits(LimitedResource.STATE_SESSIONS, sessions.priorityOf(jid))) {
             claim.result.complete(refused(StanzaError.of(
                     Condition.RESOURCE_CONSTRAINT,
                     "the cluster has no memory left for more sessions; try again later")));
@@ -204,7 +204,8 @@ final class ResourceBinder {
      * removal is also submitted.
      */
     private void failed(BindRequest claim, ClientSession session, @Nullable Throwable failed) {
-        claim.result.complete(refused(CommitErrors.error(failed, "the cluster did not answer; try again")));
+        claim.result.complete(
+                refused(CommitFailureStanzaErrors.error(failed, "the cluster did not answer; try again")));
         session.closed();
         sessions.unbind(session.address(), session.id());
     }

@@ -8,17 +8,17 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.policy.ConflictPolicy;
-import org.trestle.xmpp.policy.InfrastructureIpAddresses;
 import org.trestle.xmpp.policy.LocalDomains;
-import org.trestle.xmpp.session.PreSessionStreamHooks;
+import org.trestle.xmpp.policy.ServiceAccountIpAddressStore;
 import org.trestle.xmpp.session.SessionAdmission;
 import org.trestle.xmpp.session.Sessions;
+import org.trestle.xmpp.session.StreamNegotiationHooks;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -43,11 +43,11 @@ public final class SessionBindingBackend implements ClientStreamBackend {
     private final Sessions sessions;
     private final SaslMechanisms mechanisms;
     private final LocalDomains domains;
-    private final PreSessionStreamHooks features;
+    private final StreamNegotiationHooks features;
     private final SessionResumer resumer;
     private final SessionAdmission admission;
     private final ResourceBinder binder;
-    private final TaskMonitor reservations;
+    private final BackgroundTaskHealth reservations;
     private final InlineBindOperations inlineSessions;
 
     public SessionBindingBackend(
@@ -56,7 +56,7 @@ public final class SessionBindingBackend implements ClientStreamBackend {
             Endpoints endpoints,
             SaslMechanisms mechanisms,
             LocalDomains domains,
-            PreSessionStreamHooks features,
+            StreamNegotiationHooks features,
             SessionResumer resumer,
             MeterRegistry registry) {
         this.cluster = cluster;
@@ -69,7 +69,7 @@ public final class SessionBindingBackend implements ClientStreamBackend {
         this.binder = new ResourceBinder(sessions, cluster, endpoints, sessions.settings(), features::isInfrastructure);
         this.inlineSessions = new InlineBinder(
                 cluster.directory(), features, sessions.context().limits().idleTimeout(), this::bind);
-        this.reservations = new TaskMonitor("reserved-addresses", registry);
+        this.reservations = new BackgroundTaskHealth("reserved-addresses", registry);
     }
 
     @Override
@@ -144,7 +144,7 @@ public final class SessionBindingBackend implements ClientStreamBackend {
             return admission.startOrEnqueue(stream.loop(), () -> claim(stream, account, resource, policy, priority));
         }
         if (stream.peer().getAddress() != null && accepting()) {
-            reservations.watch(InfrastructureIpAddresses.record(
+            reservations.watch(ServiceAccountIpAddressStore.record(
                     cluster.tables(), account, stream.peer().getAddress()));
         }
         return admission.startNow(() -> claim(stream, account, resource, policy, priority));

@@ -7,8 +7,8 @@ import org.trestle.auth.sasl.SaslStep;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaReader;
-import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.xml.Element;
 
 /** The state that the {@link StreamFeature}s of one client stream share. Confined to the stream's event loop. */
@@ -24,10 +24,10 @@ final class ClientNegotiation {
         BOUND
     }
 
-    private final StreamCore stream;
+    private final StreamLifecycleHandler stream;
     private final ClientStreamBackend host;
     private final ClientSettings settings;
-    private final LoginAdmission admission;
+    private final LoginPermitRequester admission;
     private final Supplier<List<Element>> features;
 
     private Phase phase = Phase.HEADER;
@@ -40,10 +40,10 @@ final class ClientNegotiation {
 
     /** @param features supplies the stream features for the current state */
     ClientNegotiation(
-            StreamCore stream,
+            StreamLifecycleHandler stream,
             ClientStreamBackend host,
             ClientSettings settings,
-            LoginAdmission admission,
+            LoginPermitRequester admission,
             Supplier<List<Element>> features) {
         this.features = features;
         this.stream = stream;

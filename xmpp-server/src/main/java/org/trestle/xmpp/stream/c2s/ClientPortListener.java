@@ -6,16 +6,16 @@ import io.netty.handler.ssl.SslContext;
 import java.net.InetSocketAddress;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.trestle.net.Admission;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.OptionalTlsDetector;
-import org.trestle.net.admission.Handshake;
-import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.admission.ConcurrentHandshakeLimiter;
+import org.trestle.net.admission.LoginHandshakePermit;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters;
-import org.trestle.xmpp.stream.transport.tcp.StreamServer;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.transport.tcp.TcpTransport;
+import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
 import org.trestle.xmpp.stream.transport.tcp.TlsHandlerFactory;
 
 /**
@@ -33,27 +33,27 @@ public final class ClientPortListener {
      * @param tls called for each connection, so that a new certificate needs no restart
      * @return a stage that fails with the socket's {@link java.io.IOException} if binding fails
      */
-    public static CompletionStage<StreamServer> open(
+    public static CompletionStage<TcpXmppStreamAcceptor> open(
             EventLoopGroup group,
             InetSocketAddress address,
             ClientSettings settings,
             Supplier<SslContext> tls,
             ClientStreamBackend host) {
-        return StreamServer.listen(group, address, settings.limits(), tls, connections(settings, host));
+        return TcpXmppStreamAcceptor.listen(group, address, settings.limits(), tls, connections(settings, host));
     }
 
-    /** Creates a server for client connections that another port accepts. See {@link StreamServer#adopt}. */
-    public static StreamServer withoutPort(
+    /** Creates a server for client connections that another port accepts. See {@link TcpXmppStreamAcceptor#adopt}. */
+    public static TcpXmppStreamAcceptor withoutPort(
             ClientSettings settings, Supplier<SslContext> tls, ClientStreamBackend host) {
-        return StreamServer.withoutPort(settings.limits(), tls, connections(settings, host));
+        return TcpXmppStreamAcceptor.withoutPort(settings.limits(), tls, connections(settings, host));
     }
 
-    public static StreamServer.Connections connections(ClientSettings settings, ClientStreamBackend host) {
-        return new StreamServer.Connections() {
+    public static TcpXmppStreamAcceptor.Connections connections(ClientSettings settings, ClientStreamBackend host) {
+        return new TcpXmppStreamAcceptor.Connections() {
             @Override
-            public StreamCore open(
-                    StreamServer.Connection connection,
-                    Admission.Ticket ticket,
+            public StreamLifecycleHandler open(
+                    TcpXmppStreamAcceptor.Connection connection,
+                    ListenerConnectionLimiter.Ticket ticket,
                     TlsHandlerFactory tls,
                     StreamCounters counters) {
                 return pipeline(connection, ticket, tls, counters, settings, host);
@@ -65,22 +65,22 @@ public final class ClientPortListener {
             }
 
             @Override
-            public HandshakeGate gate() {
+            public ConcurrentHandshakeLimiter gate() {
                 return settings.gate();
             }
         };
     }
 
-    private static StreamCore pipeline(
-            StreamServer.Connection connection,
-            Admission.Ticket ticket,
+    private static StreamLifecycleHandler pipeline(
+            TcpXmppStreamAcceptor.Connection connection,
+            ListenerConnectionLimiter.Ticket ticket,
             TlsHandlerFactory tls,
             StreamCounters counters,
             ClientSettings settings,
             ClientStreamBackend host) {
         ChannelPipeline pipeline = connection.channel().pipeline();
-        LoginAdmission admission =
-                new LoginAdmission(settings.gate(), ticket, Handshake.detachFrom(connection.channel()));
+        LoginPermitRequester admission = new LoginPermitRequester(
+                settings.gate(), ticket, LoginHandshakePermit.detachFrom(connection.channel()));
         TcpTransport handler = new TcpTransport(
                 connection.peer(),
                 settings.limits(),
@@ -90,7 +90,7 @@ public final class ClientPortListener {
                 host.logins(),
                 stream -> new ClientProtocol(stream, host, settings, admission));
         if (!connection.protocolDetected()) {
-            pipeline.addLast(new DirectTlsAdmission(() -> admission.request(handler.stream(), false)));
+            pipeline.addLast(new DirectTlsHandshakeThrottle(() -> admission.request(handler.stream(), false)));
             pipeline.addLast(new OptionalTlsDetector(() -> tls.handler(null), plain -> {}));
         }
         pipeline.addLast(handler);

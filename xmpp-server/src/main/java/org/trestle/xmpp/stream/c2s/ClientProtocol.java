@@ -11,12 +11,12 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.ClientHeader;
 import org.trestle.xmpp.stream.InboundStanzaParser;
 import org.trestle.xmpp.stream.ServerHeader;
-import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.StreamListener;
-import org.trestle.xmpp.stream.StreamManagement;
+import org.trestle.xmpp.stream.StreamManagementCallbacks;
 import org.trestle.xmpp.stream.StreamProtocolHandler;
 import org.trestle.xmpp.stream.StreamRedirector;
 import org.trestle.xmpp.stream.c2s.ClientNegotiation.Phase;
@@ -30,10 +30,10 @@ import org.trestle.xmpp.xml.Token;
  * the session (RFC 6120 4 to 7).
  */
 final class ClientProtocol implements StreamProtocolHandler {
-    private final StreamCore stream;
+    private final StreamLifecycleHandler stream;
     private final ClientStreamBackend host;
     private final StreamLimits limits;
-    private final LoginAdmission admission;
+    private final LoginPermitRequester admission;
     private final ClientNegotiation negotiation;
     private final PreAuthRequests preAuthRequests;
 
@@ -46,7 +46,11 @@ final class ClientProtocol implements StreamProtocolHandler {
     /** The domain in the latest stream header, even if that header was refused. */
     private @Nullable String domain;
 
-    ClientProtocol(StreamCore stream, ClientStreamBackend host, ClientSettings settings, LoginAdmission admission) {
+    ClientProtocol(
+            StreamLifecycleHandler stream,
+            ClientStreamBackend host,
+            ClientSettings settings,
+            LoginPermitRequester admission) {
         this.admission = admission;
         this.stream = stream;
         this.host = host;
@@ -234,7 +238,7 @@ final class ClientProtocol implements StreamProtocolHandler {
         features.forEach(StreamFeature::streamEnded);
         admission.finish();
         StreamListener session = stream.listener();
-        StreamManagement management = session == null ? null : session.management();
+        StreamManagementCallbacks management = session == null ? null : session.management();
         if (management != null && management.isEnabled() && !stream.endedByPeer()) {
             admission.expectResumption(stream);
         }

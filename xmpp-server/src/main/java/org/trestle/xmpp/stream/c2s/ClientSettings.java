@@ -1,6 +1,6 @@
 package org.trestle.xmpp.stream.c2s;
 
-import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.xmpp.stream.StreamLimits;
 
@@ -13,17 +13,21 @@ import org.trestle.xmpp.stream.StreamLimits;
  * @param proxies the load balancers that send a PROXY protocol header to the client port
  */
 public record ClientSettings(
-        boolean tlsRequired, int saslAttempts, StreamLimits limits, HandshakeGate gate, ProxyProtocol proxies) {
+        boolean tlsRequired,
+        int saslAttempts,
+        StreamLimits limits,
+        ConcurrentHandshakeLimiter gate,
+        ProxyProtocol proxies) {
     public static final ClientSettings DEFAULT = new ClientSettings(true, 3, StreamLimits.DEFAULT);
 
     /** Creates settings that accept no PROXY protocol header. */
-    public ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits, HandshakeGate gate) {
+    public ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits, ConcurrentHandshakeLimiter gate) {
         this(tlsRequired, saslAttempts, limits, gate, ProxyProtocol.none());
     }
 
     /** Creates settings that admit every handshake immediately. */
     public ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits) {
-        this(tlsRequired, saslAttempts, limits, HandshakeGate.unlimited());
+        this(tlsRequired, saslAttempts, limits, ConcurrentHandshakeLimiter.unlimited());
     }
 
     public ClientSettings {

@@ -11,10 +11,10 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.StreamListener;
-import org.trestle.xmpp.stream.StreamManagement;
+import org.trestle.xmpp.stream.StreamManagementCallbacks;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
@@ -24,7 +24,7 @@ import org.trestle.xmpp.xml.Namespaces;
  * stays suspended meanwhile. Confined to the stream's event loop, which a resumption may change.
  */
 final class InlineNegotiation {
-    private final StreamCore stream;
+    private final StreamLifecycleHandler stream;
     private final ClientStreamBackend host;
     private final InlineBindOperations sessions;
     private final ClientNegotiation negotiation;
@@ -34,7 +34,7 @@ final class InlineNegotiation {
     private final List<Element> results = new ArrayList<>();
 
     InlineNegotiation(
-            StreamCore stream,
+            StreamLifecycleHandler stream,
             ClientStreamBackend host,
             InlineBindOperations sessions,
             ClientNegotiation negotiation,
@@ -160,7 +160,7 @@ final class InlineNegotiation {
         if (enable == null) {
             return null;
         }
-        StreamManagement management = session.management();
+        StreamManagementCallbacks management = session.management();
         Element enabled = management == null
                 ? null
                 : StreamManagementFeature.enable(management, enable.attribute("resume"), enable.attribute("max"));

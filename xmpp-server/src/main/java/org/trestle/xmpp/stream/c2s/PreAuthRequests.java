@@ -5,20 +5,20 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 
 /**
  * Handles the IQ requests that a client may send before authentication, one at a time. Confined to the stream's event
  * loop.
  */
 final class PreAuthRequests {
-    private final StreamCore stream;
+    private final StreamLifecycleHandler stream;
     private final ClientStreamBackend host;
     private boolean busy;
 
-    PreAuthRequests(StreamCore stream, ClientStreamBackend host) {
+    PreAuthRequests(StreamLifecycleHandler stream, ClientStreamBackend host) {
         this.stream = stream;
         this.host = host;
     }

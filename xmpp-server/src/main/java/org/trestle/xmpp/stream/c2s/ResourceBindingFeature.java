@@ -10,7 +10,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stanza.StanzaParseResult;
-import org.trestle.xmpp.stream.StreamCore;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.c2s.ClientNegotiation.Phase;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
@@ -18,11 +18,11 @@ import org.trestle.xmpp.xml.Token;
 
 /** Negotiates resource binding (RFC 6120 7), and accepts the obsolete session establishment (RFC 3921). */
 final class ResourceBindingFeature implements StreamFeature {
-    private final StreamCore stream;
+    private final StreamLifecycleHandler stream;
     private final ClientStreamBackend host;
     private final ClientNegotiation negotiation;
 
-    ResourceBindingFeature(StreamCore stream, ClientStreamBackend host, ClientNegotiation negotiation) {
+    ResourceBindingFeature(StreamLifecycleHandler stream, ClientStreamBackend host, ClientNegotiation negotiation) {
         this.stream = stream;
         this.host = host;
         this.negotiation = negotiation;

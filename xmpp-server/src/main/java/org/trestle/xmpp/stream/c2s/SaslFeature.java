@@ -14,10 +14,10 @@ import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
 import org.trestle.auth.scram.ScramUpgrade;
-import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.c2s.ClientNegotiation.Phase;
 import org.trestle.xmpp.xml.Attribute;
 import org.trestle.xmpp.xml.Element;
@@ -37,7 +37,7 @@ final class SaslFeature implements StreamFeature {
 
     private static final byte[] NONE = new byte[0];
 
-    private final StreamCore stream;
+    private final StreamLifecycleHandler stream;
     private final ClientStreamBackend host;
     private final ClientNegotiation negotiation;
     private final int maxAttempts;
@@ -66,7 +66,8 @@ final class SaslFeature implements StreamFeature {
      */
     private SaslStep.@Nullable Failure open;
 
-    SaslFeature(StreamCore stream, ClientStreamBackend host, ClientNegotiation negotiation, int maxAttempts) {
+    SaslFeature(
+            StreamLifecycleHandler stream, ClientStreamBackend host, ClientNegotiation negotiation, int maxAttempts) {
         this.stream = stream;
         this.host = host;
         this.negotiation = negotiation;

@@ -6,20 +6,20 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.trestle.auth.scram.ScramUpgrade;
-import org.trestle.xmpp.stream.StreamCore;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.xml.Element;
 
 /** Runs the upgrade tasks of a SASL2 login one after another (XEP-0480, XEP-0388 2.6.3). Confined to the stream's event loop. */
 final class SaslUpgradeTaskRunner {
     private static final String SCRAM = "urn:xmpp:scram-upgrade:0";
 
-    private final StreamCore stream;
+    private final StreamLifecycleHandler stream;
     private final Deque<ScramUpgrade> tasks;
     private final Runnable finished;
     private boolean saltSent;
 
     /** @param finished continues the login after the last task */
-    SaslUpgradeTaskRunner(StreamCore stream, List<ScramUpgrade> tasks, Runnable finished) {
+    SaslUpgradeTaskRunner(StreamLifecycleHandler stream, List<ScramUpgrade> tasks, Runnable finished) {
         this.stream = stream;
         this.tasks = new ArrayDeque<>(tasks);
         this.finished = finished;

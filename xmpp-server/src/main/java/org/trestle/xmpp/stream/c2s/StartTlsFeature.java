@@ -1,8 +1,8 @@
 package org.trestle.xmpp.stream.c2s;
 
 import java.util.List;
-import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.c2s.ClientNegotiation.Phase;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
@@ -10,10 +10,10 @@ import org.trestle.xmpp.xml.Token;
 
 /** Negotiates STARTTLS (RFC 6120 5). */
 final class StartTlsFeature implements StreamFeature {
-    private final StreamCore stream;
+    private final StreamLifecycleHandler stream;
     private final ClientNegotiation negotiation;
 
-    StartTlsFeature(StreamCore stream, ClientNegotiation negotiation) {
+    StartTlsFeature(StreamLifecycleHandler stream, ClientNegotiation negotiation) {
         this.stream = stream;
         this.negotiation = negotiation;
     }

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.stream.c2s;
 
 import java.util.List;
-import org.trestle.xmpp.stream.StreamCore;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Token;
 
@@ -23,7 +23,7 @@ interface StreamFeature {
      * available, because most features define their own error for that case. On a bound stream, it is called only for
      * elements outside the client namespace.
      *
-     * <p>A feature waits for asynchronous work with {@link StreamCore#await}, and reports its success to {@link
+     * <p>A feature waits for asynchronous work with {@link StreamLifecycleHandler#await}, and reports its success to {@link
      * ClientNegotiation#completed}.
      *
      * @return false to pass the element to the next feature

@@ -4,12 +4,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
+import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.StreamListener;
-import org.trestle.xmpp.stream.StreamManagement;
-import org.trestle.xmpp.stream.StreamXml;
+import org.trestle.xmpp.stream.StreamManagementCallbacks;
 import org.trestle.xmpp.stream.c2s.ClientNegotiation.Phase;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
@@ -18,18 +18,18 @@ import org.trestle.xmpp.xml.Token;
 import org.trestle.xmpp.xml.XmlWriter;
 
 /**
- * Negotiates stream management and resumption (XEP-0198), and exchanges the acknowledgements. {@link StreamManagement}
+ * Negotiates stream management and resumption (XEP-0198), and exchanges the acknowledgements. {@link StreamManagementCallbacks}
  * keeps the counters.
  */
 final class StreamManagementFeature implements StreamFeature {
     /** The maximum length of a resumption ID, in characters. */
     static final int MAX_ID_CHARS = 4_000;
 
-    private final StreamCore stream;
+    private final StreamLifecycleHandler stream;
     private final ClientStreamBackend host;
     private final ClientNegotiation negotiation;
 
-    StreamManagementFeature(StreamCore stream, ClientStreamBackend host, ClientNegotiation negotiation) {
+    StreamManagementFeature(StreamLifecycleHandler stream, ClientStreamBackend host, ClientNegotiation negotiation) {
         this.stream = stream;
         this.host = host;
         this.negotiation = negotiation;
@@ -38,7 +38,7 @@ final class StreamManagementFeature implements StreamFeature {
     @Override
     public boolean isAvailable() {
         StreamListener session = stream.listener();
-        StreamManagement management = session == null ? null : session.management();
+        StreamManagementCallbacks management = session == null ? null : session.management();
         return negotiation.account() != null && (management == null || !management.isEnabled());
     }
 
@@ -85,7 +85,7 @@ final class StreamManagementFeature implements StreamFeature {
     }
 
     /** Handles a stream management element on a bound stream. */
-    private void handleOnBoundStream(StartTag tag, @Nullable StreamManagement management) {
+    private void handleOnBoundStream(StartTag tag, @Nullable StreamManagementCallbacks management) {
         if (management == null) {
             sendFailed(StanzaError.Condition.FEATURE_NOT_IMPLEMENTED, null);
             return;
@@ -102,15 +102,15 @@ final class StreamManagementFeature implements StreamFeature {
      * Answers an acknowledgement request with an {@code <a/>} element, once the handled stanzas would survive a failure
      * of this node.
      */
-    private void handleRequest(StreamManagement management) {
+    private void handleRequest(StreamManagementCallbacks management) {
         if (management.isEnabled()) {
-            management.whenDurable(count -> stream.sendXml(StreamXml.acknowledgement(count)));
+            management.whenDurable(count -> stream.sendXml(StreamLevelXmlBuilder.acknowledgement(count)));
         } else {
             sendFailed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
         }
     }
 
-    private void handleAcknowledgement(StartTag tag, StreamManagement management) {
+    private void handleAcknowledgement(StartTag tag, StreamManagementCallbacks management) {
         Integer count = parseCount(tag.attribute("h"));
         if (!management.isEnabled()) {
             sendFailed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
@@ -125,7 +125,7 @@ final class StreamManagementFeature implements StreamFeature {
     }
 
     /** Handles {@code <enable/>}. A client may enable stream management only once per stream (XEP-0198 3). */
-    private void enable(StartTag tag, StreamManagement management) {
+    private void enable(StartTag tag, StreamManagementCallbacks management) {
         Element enabled = enable(management, tag.attribute("resume"), tag.attribute("max"));
         if (enabled == null) {
             sendFailed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
@@ -136,8 +136,9 @@ final class StreamManagementFeature implements StreamFeature {
     }
 
     /** Enables stream management with the attributes of {@code <enable/>}. Returns the response, or null if it is already enabled. */
-    static @Nullable Element enable(StreamManagement management, @Nullable String resume, @Nullable String max) {
-        StreamManagement.Enabled enabled = management.enable(isTrue(resume), seconds(max));
+    static @Nullable Element enable(
+            StreamManagementCallbacks management, @Nullable String resume, @Nullable String max) {
+        StreamManagementCallbacks.Enabled enabled = management.enable(isTrue(resume), seconds(max));
         if (enabled == null) {
             return null;
         }
@@ -176,7 +177,7 @@ final class StreamManagementFeature implements StreamFeature {
      * Ends the stream after a resumption attempt that cannot be answered with {@code <resumed/>} or {@code <failed/>}.
      * If the client should retry on another node, the connection is dropped silently; otherwise a stream error is sent.
      */
-    static void endAfterFailedResumption(StreamCore stream, @Nullable ResumeResult result) {
+    static void endAfterFailedResumption(StreamLifecycleHandler stream, @Nullable ResumeResult result) {
         if (result instanceof ResumeResult.NotNow) {
             stream.later(stream::drop);
         } else {

@@ -9,11 +9,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.Admission;
-import org.trestle.net.admission.Handshake;
-import org.trestle.xmpp.stream.ListenerStreamRegistry;
-import org.trestle.xmpp.stream.StreamXml;
-import org.trestle.xmpp.stream.transport.WebClient;
+import org.trestle.net.ListenerConnectionLimiter;
+import org.trestle.net.admission.LoginHandshakePermit;
+import org.trestle.xmpp.stream.PerPortStreamRegistry;
+import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
+import org.trestle.xmpp.stream.transport.HttpTransportSecurity;
 import org.trestle.xmpp.stream.transport.bosh.BoshBody;
 import org.trestle.xmpp.stream.transport.bosh.BoshResponses;
 import org.trestle.xmpp.stream.transport.bosh.BoshTransport;
@@ -35,7 +35,7 @@ public final class WebSocketBoshAcceptor {
     private final EventLoopGroup loops;
     private final ClientSettings settings;
     private final ClientStreamBackend host;
-    private final ListenerStreamRegistry endpoint;
+    private final PerPortStreamRegistry endpoint;
     private volatile boolean accepting = true;
 
     /**
@@ -47,10 +47,10 @@ public final class WebSocketBoshAcceptor {
         this.loops = loops;
         this.settings = settings;
         this.host = host;
-        this.endpoint = new ListenerStreamRegistry(settings.limits(), settings.gate());
+        this.endpoint = new PerPortStreamRegistry(settings.limits(), settings.gate());
     }
 
-    public ListenerStreamRegistry endpoint() {
+    public PerPortStreamRegistry endpoint() {
         return endpoint;
     }
 
@@ -86,14 +86,14 @@ public final class WebSocketBoshAcceptor {
      * @param onAuthenticated called when the client has authenticated
      * @return the handler for the frames, or null if a limit is reached or this node accepts no clients
      */
-    public @Nullable ChannelHandler webSocket(Channel channel, WebClient client, Runnable onAuthenticated) {
-        Handshake tls = Handshake.detachFrom(channel);
+    public @Nullable ChannelHandler webSocket(Channel channel, HttpTransportSecurity client, Runnable onAuthenticated) {
+        LoginHandshakePermit tls = LoginHandshakePermit.detachFrom(channel);
         if (tls != null) {
             channel.closeFuture().addListener(closed -> tls.finish());
         } else if (settings.gate().refuses(client.peer(), client.isSecured())) {
             return null;
         }
-        Admission.Ticket ticket = accepting ? endpoint.admit(client.peer(), channel::close) : null;
+        ListenerConnectionLimiter.Ticket ticket = accepting ? endpoint.admit(client.peer(), channel::close) : null;
         if (ticket == null) {
             return null;
         }
@@ -103,7 +103,8 @@ public final class WebSocketBoshAcceptor {
                 endpoint,
                 ticket,
                 onAuthenticated,
-                stream -> new ClientProtocol(stream, host, settings, new LoginAdmission(settings.gate(), ticket, tls)));
+                stream -> new ClientProtocol(
+                        stream, host, settings, new LoginPermitRequester(settings.gate(), ticket, tls)));
     }
 
     /**
@@ -113,7 +114,8 @@ public final class WebSocketBoshAcceptor {
      * @return the response body, which may come much later; fails with {@link OverloadedException} if a new session is
      *     refused
      */
-    public CompletionStage<byte[]> bosh(byte[] content, WebClient client, CompletableFuture<Void> disconnected) {
+    public CompletionStage<byte[]> bosh(
+            byte[] content, HttpTransportSecurity client, CompletableFuture<Void> disconnected) {
         BoshBody body = BoshBody.read(content);
         if (body == null) {
             return CompletableFuture.completedFuture(BoshResponses.terminate("bad-request"));
@@ -143,12 +145,12 @@ public final class WebSocketBoshAcceptor {
     }
 
     /** Creates a BOSH session, or returns null if a limit is reached. */
-    private @Nullable BoshTransport begin(BoshBody first, WebClient client) {
+    private @Nullable BoshTransport begin(BoshBody first, HttpTransportSecurity client) {
         if (settings.gate().refuses(client.peer(), client.isSecured())) {
             return null;
         }
-        String sid = StreamXml.newId();
-        Admission.Ticket ticket = endpoint.admit(client.peer(), () -> displace(sid));
+        String sid = StreamLevelXmlBuilder.newId();
+        ListenerConnectionLimiter.Ticket ticket = endpoint.admit(client.peer(), () -> displace(sid));
         if (ticket == null) {
             return null;
         }
@@ -158,8 +160,8 @@ public final class WebSocketBoshAcceptor {
                 first,
                 settings.limits(),
                 endpoint,
-                stream ->
-                        new ClientProtocol(stream, host, settings, new LoginAdmission(settings.gate(), ticket, null)));
+                stream -> new ClientProtocol(
+                        stream, host, settings, new LoginPermitRequester(settings.gate(), ticket, null)));
         sessions.put(sid, session);
         session.onLoop(session::begin);
         return session;

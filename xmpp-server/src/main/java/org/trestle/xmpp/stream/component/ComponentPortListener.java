@@ -5,16 +5,16 @@ import io.netty.handler.ssl.SslContext;
 import java.net.InetSocketAddress;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.trestle.net.Admission;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.OptionalTlsDetector;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters;
 import org.trestle.xmpp.stream.StreamError;
-import org.trestle.xmpp.stream.transport.tcp.StreamServer;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.transport.tcp.TcpTransport;
+import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
 import org.trestle.xmpp.stream.transport.tcp.TlsHandlerFactory;
 
 /**
@@ -37,21 +37,22 @@ public final class ComponentPortListener {
      * @param tls called for each connection, so that a new certificate needs no restart
      * @return a stage that fails with the socket's {@link java.io.IOException} if binding fails
      */
-    public static CompletionStage<StreamServer> open(
+    public static CompletionStage<TcpXmppStreamAcceptor> open(
             EventLoopGroup group,
             InetSocketAddress address,
             ComponentSettings settings,
             Supplier<SslContext> tls,
             ComponentStreamBackend host) {
-        return StreamServer.listen(group, address, settings.limits(), tls, connections(settings, host));
+        return TcpXmppStreamAcceptor.listen(group, address, settings.limits(), tls, connections(settings, host));
     }
 
-    public static StreamServer.Connections connections(ComponentSettings settings, ComponentStreamBackend host) {
-        return new StreamServer.Connections() {
+    public static TcpXmppStreamAcceptor.Connections connections(
+            ComponentSettings settings, ComponentStreamBackend host) {
+        return new TcpXmppStreamAcceptor.Connections() {
             @Override
-            public StreamCore open(
-                    StreamServer.Connection connection,
-                    Admission.Ticket ticket,
+            public StreamLifecycleHandler open(
+                    TcpXmppStreamAcceptor.Connection connection,
+                    ListenerConnectionLimiter.Ticket ticket,
                     TlsHandlerFactory tls,
                     StreamCounters counters) {
                 return pipeline(connection, ticket, tls, counters, settings, host);
@@ -64,9 +65,9 @@ public final class ComponentPortListener {
         };
     }
 
-    private static StreamCore pipeline(
-            StreamServer.Connection connection,
-            Admission.Ticket ticket,
+    private static StreamLifecycleHandler pipeline(
+            TcpXmppStreamAcceptor.Connection connection,
+            ListenerConnectionLimiter.Ticket ticket,
             TlsHandlerFactory tls,
             StreamCounters counters,
             ComponentSettings settings,

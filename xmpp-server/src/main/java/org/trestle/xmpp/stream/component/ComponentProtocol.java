@@ -6,10 +6,10 @@ import org.trestle.xmpp.stanza.StanzaReader;
 import org.trestle.xmpp.stream.ClientHeader;
 import org.trestle.xmpp.stream.InboundStanzaParser;
 import org.trestle.xmpp.stream.ServerHeader;
-import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.StreamListener;
 import org.trestle.xmpp.stream.StreamProtocolHandler;
 import org.trestle.xmpp.xml.Element;
@@ -19,14 +19,14 @@ import org.trestle.xmpp.xml.Token;
 
 /** Drives a component stream through the header and the handshake, and then handles its stanzas (XEP-0114 3). */
 final class ComponentProtocol implements StreamProtocolHandler {
-    private final StreamCore stream;
+    private final StreamLifecycleHandler stream;
     private final ComponentStreamBackend host;
 
     private @Nullable String domain;
     private String content = Namespaces.COMPONENT;
     private StanzaReader reader = StanzaReader.ofComponent(null);
 
-    ComponentProtocol(StreamCore stream, ComponentStreamBackend host) {
+    ComponentProtocol(StreamLifecycleHandler stream, ComponentStreamBackend host) {
         this.stream = stream;
         this.host = host;
     }

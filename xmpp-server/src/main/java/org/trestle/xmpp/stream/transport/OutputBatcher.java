@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.BufferUsageListener;
-import org.trestle.xmpp.stream.WriteListener;
+import org.trestle.xmpp.stream.StanzaWrittenListener;
 
 /**
  * Batches the output of one connection. The output of one event loop iteration goes into one buffer and is flushed
@@ -41,7 +41,7 @@ public final class OutputBatcher {
     private @Nullable ByteBuf batch;
     private int expected = MIN_BUFFER_BYTES;
     private boolean flushPlanned;
-    private @Nullable WriteListener watch;
+    private @Nullable StanzaWrittenListener watch;
     private @Nullable BufferUsageListener buffers;
 
     /**
@@ -68,7 +68,7 @@ public final class OutputBatcher {
         return connection.get();
     }
 
-    public void watch(WriteListener other) {
+    public void watch(StanzaWrittenListener other) {
         watch = other;
     }
 
@@ -85,9 +85,9 @@ public final class OutputBatcher {
     public void xml(String xml) {
         ByteBuf buffer = buffer();
         if (framed) {
-            int from = TextFrames.begin(buffer);
+            int from = WebSocketTextFrameWriter.begin(buffer);
             ByteBufUtil.writeUtf8(buffer, xml);
-            TextFrames.end(buffer, from);
+            WebSocketTextFrameWriter.end(buffer, from);
         } else {
             ByteBufUtil.writeUtf8(buffer, xml);
         }
@@ -99,9 +99,9 @@ public final class OutputBatcher {
         ByteBuf buffer = buffer();
         stanzas++;
         if (framed) {
-            int from = TextFrames.begin(buffer);
+            int from = WebSocketTextFrameWriter.begin(buffer);
             stanza.encodeStandalone(buffer);
-            TextFrames.end(buffer, from);
+            WebSocketTextFrameWriter.end(buffer, from);
         } else {
             stanza.encode(buffer);
         }
@@ -223,7 +223,7 @@ public final class OutputBatcher {
     }
 
     private ChannelPromise watched(ChannelPromise promise) {
-        WriteListener listener = watch;
+        StanzaWrittenListener listener = watch;
         if (listener != null) {
             int count = stanzas;
             promise.addListener(done -> {
@@ -243,7 +243,7 @@ public final class OutputBatcher {
         if (out != null) {
             out.release();
         }
-        WriteListener listener = watch;
+        StanzaWrittenListener listener = watch;
         if (listener != null) {
             listener.connectionClosed();
         }

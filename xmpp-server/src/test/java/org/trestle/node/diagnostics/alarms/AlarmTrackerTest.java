@@ -20,8 +20,8 @@ import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.pki.CertificateProblem;
+import org.trestle.node.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.node.sessions.LoginJournal;
-import org.trestle.node.sessions.ResolvedRefusalTracker;
 import org.trestle.node.turn.LoopbackRelay;
 import org.trestle.node.turn.external.ExternalTurnServer;
 import org.trestle.node.turn.external.ExternalTurnServer.Field;
@@ -91,7 +91,7 @@ final class AlarmTrackerTest implements Timers {
     void stoppedServicesRaiseAlarms() {
         boolean[] xmpp = {true};
         String[] relay = {null};
-        ServiceAlarms source = new ServiceAlarms("xmpp1", () -> xmpp[0], () -> relay[0]);
+        ServiceNotRunningAlarms source = new ServiceNotRunningAlarms("xmpp1", () -> xmpp[0], () -> relay[0]);
         assertEquals("[]", types(source));
         xmpp[0] = false;
         relay[0] = "TURN server not running: port 3478 is taken";
@@ -235,7 +235,7 @@ final class AlarmTrackerTest implements Timers {
 
     private BridgeAlarms ofBridges(
             ReplicatedCallBridgeStore callBridges, LocalDirectory directory, LoginJournal journal) {
-        ResolvedRefusalTracker settled = new ResolvedRefusalTracker(callBridges, directory, this::now);
+        BridgeLoginRecoveryTracker settled = new BridgeLoginRecoveryTracker(callBridges, directory, this::now);
         return new BridgeAlarms(
                 callBridges, () -> List.of("example.com"), directory, journal::refusals, settled, this::now);
     }

@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.cluster.time.SystemTimers;
 
 final class ResourceAlarmsTest {
@@ -24,9 +24,9 @@ final class ResourceAlarmsTest {
 
     private final MeterRegistry registry = new SimpleMeterRegistry();
     private final AtomicLong nanos = new AtomicLong();
-    private final Budget budget = new Budget(Resource.STATE, 100 * MIB, registry);
-    private final BudgetAlarms budgets = new BudgetAlarms("node1", registry, nanos::get);
-    private final TaskAlarms tasks = new TaskAlarms("node1", registry);
+    private final ResourceBudget budget = new ResourceBudget(LimitedResource.STATE, 100 * MIB, registry);
+    private final ResourceBudgetAlarms budgets = new ResourceBudgetAlarms("node1", registry, nanos::get);
+    private final BackgroundTaskAlarms tasks = new BackgroundTaskAlarms("node1", registry);
 
     @Test
     void aBudgetHasAnAlarmWhileItIsNearlyFull() {
@@ -54,7 +54,7 @@ final class ResourceAlarmsTest {
 
     @Test
     void aTaskHasAnAlarmFromAFailureUntilTheNextSuccess() {
-        TaskMonitor cleanup = new TaskMonitor("cleanup", registry);
+        BackgroundTaskHealth cleanup = new BackgroundTaskHealth("cleanup", registry);
         assertEquals(List.of(), tasks.now());
         cleanup.watch(CompletableFuture.failedFuture(new IOException("the disk is full")));
         assertEquals(
@@ -66,7 +66,7 @@ final class ResourceAlarmsTest {
     @Test
     void aTimerTaskThatThrowsRaisesAnAlarm() {
         EmbeddedChannel channel = new EmbeddedChannel();
-        new SystemTimers(channel.eventLoop(), new TaskMonitor("timers", registry)::failed)
+        new SystemTimers(channel.eventLoop(), new BackgroundTaskHealth("timers", registry)::failed)
                 .on(channel.eventLoop())
                 .after(Duration.ZERO, () -> {
                     throw new IllegalStateException("deliberate failure");

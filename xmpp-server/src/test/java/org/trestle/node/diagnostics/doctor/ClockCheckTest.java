@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.sessions.FakeNodeRpc;
 import org.trestle.node.sessions.TestMembers;
 
@@ -20,7 +20,7 @@ final class ClockCheckTest {
 
     private static final NodeId THREE = new NodeId("3f00000000000003");
 
-    private static Map<String, Finding> seen(Instant... there) {
+    private static Map<String, DiagnosticFinding> seen(Instant... there) {
         NodeId[] all = there.length == 1 ? new NodeId[] {ONE, TWO} : new NodeId[] {ONE, TWO, THREE};
         Map<NodeId, FakeNodeRpc> others = new HashMap<>();
         for (int i = 0; i < there.length; i++) {
@@ -37,11 +37,11 @@ final class ClockCheckTest {
     @Test
     void clockSkewIsReported() {
         assertEquals(Map.of(), seen(NOW.plusSeconds(2)));
-        Finding behind = only("node2", seen(NOW.minusSeconds(94)));
+        DiagnosticFinding behind = only("node2", seen(NOW.minusSeconds(94)));
         assertTrue(
                 behind.description().startsWith("the clock of node2 is 1 min 34 s behind the clock of this node"),
                 behind::description);
-        Finding ahead = only("node2", seen(NOW.plusSeconds(7200), NOW));
+        DiagnosticFinding ahead = only("node2", seen(NOW.plusSeconds(7200), NOW));
         assertTrue(
                 ahead.description().startsWith("the clock of node2 is 2 h 0 min ahead of the clock"),
                 ahead::description);
@@ -49,14 +49,14 @@ final class ClockCheckTest {
 
     @Test
     void aNodeThatDiffersFromAllOthersHasTheWrongClock() {
-        Finding own = only("node1", seen(NOW.minusSeconds(300), NOW.minusSeconds(301)));
+        DiagnosticFinding own = only("node1", seen(NOW.minusSeconds(300), NOW.minusSeconds(301)));
         assertTrue(
                 own.description()
                         .startsWith("the clock of this node is 5 min 0 s ahead of the clocks of all other nodes"),
                 own::description);
     }
 
-    private static Finding only(String node, Map<String, Finding> found) {
+    private static DiagnosticFinding only(String node, Map<String, DiagnosticFinding> found) {
         assertEquals(Set.of(node), found.keySet());
         return found.values().iterator().next();
     }

@@ -8,20 +8,20 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.trestle.node.console.Capability;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
-import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.DiagnosticFinding.Layer;
+import org.trestle.node.console.HealthCheckCategory;
+import org.trestle.node.console.Subsystem;
 
 /** A check that does not finish leaves its functions unverified, whatever the other checks say. */
 final class IncompleteCheckTest {
     private interface Check {
-        List<Finding> run() throws InterruptedException;
+        List<DiagnosticFinding> run() throws InterruptedException;
     }
 
-    private record Part(String name, Set<DiagnosedFunction> diagnosedFunctions, Check check) implements Capability {
+    private record Part(String name, Set<HealthCheckCategory> diagnosedFunctions, Check check) implements Subsystem {
         @Override
-        public List<Finding> findings() {
+        public List<DiagnosticFinding> findings() {
             try {
                 return check.run();
             } catch (InterruptedException cancelled) {
@@ -32,9 +32,9 @@ final class IncompleteCheckTest {
 
     @Test
     void aTimeoutIsNotVerified() throws Exception {
-        Set<DiagnosedFunction> all = EnumSet.allOf(DiagnosedFunction.class);
-        Part proof = new Part("proof", all, () -> List.of(Finding.verified(Layer.NETWORK, all, "seen")));
-        Part stuck = new Part("turn", Set.of(DiagnosedFunction.MEDIA), () -> {
+        Set<HealthCheckCategory> all = EnumSet.allOf(HealthCheckCategory.class);
+        Part proof = new Part("proof", all, () -> List.of(DiagnosticFinding.verified(Layer.NETWORK, all, "seen")));
+        Part stuck = new Part("turn", Set.of(HealthCheckCategory.MEDIA), () -> {
             new CountDownLatch(1).await();
             return List.of();
         });

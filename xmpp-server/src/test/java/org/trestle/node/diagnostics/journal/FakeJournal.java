@@ -11,7 +11,7 @@ import java.util.List;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.time.Timers;
-import org.trestle.node.sessions.RpcRowCodec;
+import org.trestle.node.sessions.StringRowJsonCodec;
 
 /** The journal of a night in which the second of three nodes was the leader and was killed. */
 public final class FakeJournal {
@@ -24,14 +24,15 @@ public final class FakeJournal {
     static List<JournalEntry> night() {
         Instant start = KILLED.plusMillis(143).minusSeconds(60);
         return List.of(
-                new EpochEntry(SECOND, "xmpp2", 7, start.minusSeconds(3), null, null),
-                new TermEntry(3, SECOND, "xmpp2", start, null, null, null),
-                new EpochEntry(SECOND, "xmpp2", 7, null, KILLED, NodeDownReason.KILLED),
-                new TermEntry(4, FIRST, "xmpp1", KILLED.plusMillis(143), "xmpp2", Duration.ofMillis(143), null),
-                new BridgeFailoverEntry(
+                new NodeUptimeJournalEntry(SECOND, "xmpp2", 7, start.minusSeconds(3), null, null),
+                new LeaderElectionJournalEntry(3, SECOND, "xmpp2", start, null, null, null),
+                new NodeUptimeJournalEntry(SECOND, "xmpp2", 7, null, KILLED, NodeDownReason.KILLED),
+                new LeaderElectionJournalEntry(
+                        4, FIRST, "xmpp1", KILLED.plusMillis(143), "xmpp2", Duration.ofMillis(143), null),
+                new BridgeFailoverJournalEntry(
                         "cb1.example.com", "12>40", KILLED.plusMillis(1100), "xmpp2", "xmpp1", Duration.ofMillis(1020)),
-                new BridgeFailoverEntry("cb2.example.com", "13>", KILLED.plusMillis(200), "xmpp2", null, null),
-                new EpochEntry(SECOND, "xmpp2", 44, KILLED.plusSeconds(24), null, null));
+                new BridgeFailoverJournalEntry("cb2.example.com", "13>", KILLED.plusMillis(200), "xmpp2", null, null),
+                new NodeUptimeJournalEntry(SECOND, "xmpp2", 44, KILLED.plusSeconds(24), null, null));
     }
 
     /** Returns the journal of a node whose file contains these entries. */
@@ -39,7 +40,8 @@ public final class FakeJournal {
         try {
             Files.write(
                     data.resolve("journal"),
-                    RpcRowCodec.encode(night().stream().map(JournalEntry::row).toList()));
+                    StringRowJsonCodec.encode(
+                            night().stream().map(JournalEntry::row).toList()));
         } catch (IOException unwritable) {
             throw new UncheckedIOException(unwritable);
         }

@@ -12,9 +12,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ClusterSessionDirectory.Cause;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
-import org.trestle.cluster.api.Directory.Cause;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.sim.SimTimers;
 
@@ -33,9 +33,9 @@ final class JournalRecorderTest {
             new JournalRecorder(cluster(), node -> "xmpp" + node.value().charAt(0), timers, noted::add);
 
     private Cluster cluster() {
-        Directory directory = (Directory) Proxy.newProxyInstance(
+        ClusterSessionDirectory directory = (ClusterSessionDirectory) Proxy.newProxyInstance(
                 JournalRecorderTest.class.getClassLoader(),
-                new Class<?>[] {Directory.class},
+                new Class<?>[] {ClusterSessionDirectory.class},
                 (proxy, method, arguments) -> active.get((String) arguments[0]));
         return (Cluster) Proxy.newProxyInstance(
                 JournalRecorderTest.class.getClassLoader(),
@@ -66,7 +66,7 @@ final class JournalRecorderTest {
         leaves(Cause.CLOSED, null);
         connects(TWO, 12); // only the call bridge was restarted
         assertEquals(
-                List.of(new BridgeFailoverEntry(
+                List.of(new BridgeFailoverJournalEntry(
                         BRIDGE, "5>9", start.plusMillis(700), "xmpp1", "xmpp2", Duration.ofMillis(700))),
                 noted);
     }
@@ -76,13 +76,13 @@ final class JournalRecorderTest {
         connects(ONE, 5);
         leaves(Cause.NODE_LOST, null);
         connects(ONE, 9);
-        BridgeFailoverEntry lost = new BridgeFailoverEntry(BRIDGE, "5>", start, "xmpp1", null, null);
-        BridgeFailoverEntry back =
-                new BridgeFailoverEntry(BRIDGE, "5>9", start.plusMillis(700), "xmpp1", "xmpp1", Duration.ofMillis(700));
+        BridgeFailoverJournalEntry lost = new BridgeFailoverJournalEntry(BRIDGE, "5>", start, "xmpp1", null, null);
+        BridgeFailoverJournalEntry back = new BridgeFailoverJournalEntry(
+                BRIDGE, "5>9", start.plusMillis(700), "xmpp1", "xmpp1", Duration.ofMillis(700));
         assertEquals(List.of(lost, back), noted);
         assertEquals(
                 1,
-                new Timeline(List.of(new TermEntry(1, "", "", start, null, null, null), lost, back))
+                new Timeline(List.of(new LeaderElectionJournalEntry(1, "", "", start, null, null, null), lost, back))
                         .summaries(Instant.MIN, 1)
                         .get(0)
                         .events()
@@ -95,7 +95,7 @@ final class JournalRecorderTest {
         ComponentConnectionEntry standby = active.get(BRIDGE);
         connects(TWO, 9);
         leaves(Cause.NODE_LOST, standby);
-        assertEquals(new BridgeFailoverEntry(BRIDGE, "9>5", start, "xmpp2", "xmpp1", null), noted.get(1));
+        assertEquals(new BridgeFailoverJournalEntry(BRIDGE, "9>5", start, "xmpp2", "xmpp1", null), noted.get(1));
     }
 
     @Test

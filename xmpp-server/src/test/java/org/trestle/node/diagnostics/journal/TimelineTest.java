@@ -23,8 +23,8 @@ final class TimelineTest {
 
     private final JournalStore store = new JournalStore();
 
-    private static TermEntry term(int number, String leader, int second, @Nullable Integer gapMillis) {
-        return new TermEntry(
+    private static LeaderElectionJournalEntry term(int number, String leader, int second, @Nullable Integer gapMillis) {
+        return new LeaderElectionJournalEntry(
                 number,
                 leader,
                 "xmpp" + leader.charAt(0),
@@ -34,8 +34,8 @@ final class TimelineTest {
                 null);
     }
 
-    private static EpochEntry end(String node, int epoch, int millis, NodeDownReason why) {
-        return new EpochEntry(node, "xmpp" + node.charAt(0), epoch, null, THEN.plusMillis(millis), why);
+    private static NodeUptimeJournalEntry end(String node, int epoch, int millis, NodeDownReason why) {
+        return new NodeUptimeJournalEntry(node, "xmpp" + node.charAt(0), epoch, null, THEN.plusMillis(millis), why);
     }
 
     private TermSummary first() {
@@ -45,9 +45,10 @@ final class TimelineTest {
     @Test
     void theOrderInWhichNodesAnswerChangesNothing() {
         List<JournalEntry> seen = new ArrayList<>(FakeJournal.night());
-        seen.add(new TermEntry(
+        seen.add(new LeaderElectionJournalEntry(
                 4, ONE, "xmpp1", THEN, "xmpp2", Duration.ofDays(29), null)); // recorded by an isolated node
-        seen.add(new EpochEntry(TWO, "", 7, null, Instant.parse("2026-11-21T15:29:59.850Z"), NodeDownReason.SILENT));
+        seen.add(new NodeUptimeJournalEntry(
+                TWO, "", 7, null, Instant.parse("2026-11-21T15:29:59.850Z"), NodeDownReason.SILENT));
         List<JournalEntry> expected = null;
         for (int i = 0; i < 20; i++) {
             Collections.shuffle(seen, new Random(i));
@@ -69,7 +70,7 @@ final class TimelineTest {
                 new TermSummary(
                         term(7, ONE, -60, null),
                         THEN.minusMillis(143),
-                        TermOrEpochEndReason.KILLED,
+                        StepDownOrOutageReason.KILLED,
                         Duration.ofMillis(143),
                         List.of()),
                 first());
@@ -80,10 +81,10 @@ final class TimelineTest {
         store.add(term(7, ONE, -60, null));
         store.add(term(8, TWO, 0, 20));
         store.add(end(ONE, 5, 600_000, NodeDownReason.KILLED)); // much later
-        assertEquals(TermOrEpochEndReason.LATE, first().reason());
-        store.add(
-                new TermEntry(8, TWO, "xmpp2", THEN, "xmpp1", Duration.ofMillis(31), TermOrEpochEndReason.HANDED_OVER));
-        assertEquals(TermOrEpochEndReason.HANDED_OVER, first().reason());
+        assertEquals(StepDownOrOutageReason.LATE, first().reason());
+        store.add(new LeaderElectionJournalEntry(
+                8, TWO, "xmpp2", THEN, "xmpp1", Duration.ofMillis(31), StepDownOrOutageReason.HANDED_OVER));
+        assertEquals(StepDownOrOutageReason.HANDED_OVER, first().reason());
         assertEquals(Duration.ofMillis(31), first().gap(), "the former leader knows the leaderless gap");
     }
 
@@ -92,7 +93,7 @@ final class TimelineTest {
         store.add(term(7, ONE, -60, null));
         store.add(term(8, TWO, 900, null));
         store.add(end(ONE, 5, -1000, NodeDownReason.KILLED));
-        assertEquals(TermOrEpochEndReason.KILLED, first().reason());
+        assertEquals(StepDownOrOutageReason.KILLED, first().reason());
         assertEquals(Duration.ofSeconds(901), first().gap());
     }
 
@@ -106,8 +107,8 @@ final class TimelineTest {
     @Test
     void aBriefOutageIsReportedAsOneKill() {
         store.add(term(7, ONE, -60, null));
-        store.add(new EpochEntry(TWO, "xmpp2", 5, THEN, null, null));
-        store.add(new EpochEntry(TWO, "xmpp2", 9, THEN.plusSeconds(1), null, null));
+        store.add(new NodeUptimeJournalEntry(TWO, "xmpp2", 5, THEN, null, null));
+        store.add(new NodeUptimeJournalEntry(TWO, "xmpp2", 9, THEN.plusSeconds(1), null, null));
         store.add(end(TWO, 5, 60_000, NodeDownReason.KILLED)); // recorded by the node itself after its restart
         store.add(end(TWO, 9, 67_000, NodeDownReason.SILENT));
         List<Timeline.Event> events =

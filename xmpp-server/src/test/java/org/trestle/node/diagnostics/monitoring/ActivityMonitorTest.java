@@ -13,15 +13,15 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.StateFingerprint;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
@@ -29,7 +29,7 @@ import org.trestle.node.diagnostics.log.LogBuffer;
 import org.trestle.node.diagnostics.log.LogLine;
 import org.trestle.node.diagnostics.monitoring.ActivityMonitor.NodeLoad;
 import org.trestle.node.sessions.FakeNodeRpc;
-import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.settings.ClusterWideSettingsStore;
 
 /** Tests two nodes, of which one can stop responding. */
 final class ActivityMonitorTest {
@@ -47,10 +47,10 @@ final class ActivityMonitorTest {
     private FakeActivityMonitor watch(Cluster cluster) {
         return new FakeActivityMonitor(
                 cluster,
-                new BridgeLocations(
+                new CallBridgeNodeLocator(
                         cluster,
                         new ReplicatedCallBridgeStore(tables, new java.security.SecureRandom()),
-                        new SharedSettings(tables)));
+                        new ClusterWideSettingsStore(tables)));
     }
 
     private static void hour(FakeActivityMonitor node, int logins) {
@@ -157,7 +157,7 @@ final class ActivityMonitorTest {
         }
 
         @Override
-        public Directory directory() {
+        public ClusterSessionDirectory directory() {
             return new LocalDirectory();
         }
 
@@ -177,7 +177,7 @@ final class ActivityMonitorTest {
         }
 
         @Override
-        public Subscription onServing(Consumer<Boolean> listener) {
+        public ListenerRegistration onServing(Consumer<Boolean> listener) {
             return () -> {};
         }
     }

@@ -14,12 +14,12 @@ public final class FakeActivityMonitor implements Timers {
     final SimpleMeterRegistry registry = new SimpleMeterRegistry();
     final ActivityMonitor watch;
 
-    FakeActivityMonitor(Cluster cluster, BridgeLocations bridges) {
+    FakeActivityMonitor(Cluster cluster, CallBridgeNodeLocator bridges) {
         watch = new ActivityMonitor(cluster, this, new MeterReader(registry), bridges, new LogBuffer());
     }
 
     /** Returns a monitor after an hour with ten logins and one refusal. */
-    public static ActivityMonitor of(Cluster cluster, BridgeLocations bridges) {
+    public static ActivityMonitor of(Cluster cluster, CallBridgeNodeLocator bridges) {
         FakeActivityMonitor node = new FakeActivityMonitor(cluster, bridges);
         node.count(0);
         node.watch.sample();

@@ -11,8 +11,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.FakeNodeRpc;
@@ -55,7 +55,7 @@ final class PortProbeTest {
                 });
     }
 
-    private List<Finding> seen() {
+    private List<DiagnosticFinding> seen() {
         FakeNodeRpc second = new FakeNodeRpc(Map.of());
         FakeNodeRpc third = new FakeNodeRpc(Map.of());
         node(TWO, second, two);
@@ -72,9 +72,9 @@ final class PortProbeTest {
         two.add("10.61.7.1:5222");
         assertEquals(List.of(), seen(), "the third node can still connect");
         three.add("10.61.7.1:5222");
-        Finding finding = seen().get(0);
+        DiagnosticFinding finding = seen().get(0);
         assertEquals("no other node can reach port 5222 of node1: no answer", finding.description());
-        assertEquals(Set.of(DiagnosedFunction.LOGINS), finding.stops());
+        assertEquals(Set.of(HealthCheckCategory.LOGINS), finding.stops());
         open.put(ONE, false);
         assertEquals(List.of(), seen(), "XMPP is disabled on that node");
     }
@@ -83,7 +83,7 @@ final class PortProbeTest {
     void aBlockedPortOnAnotherNodeDoesNotStopThisOne() {
         one.add("10.61.7.3:5222");
         two.add("10.61.7.3:5222");
-        Finding finding = seen().get(0);
+        DiagnosticFinding finding = seen().get(0);
         assertEquals("no other node can reach port 5222 of node3: no answer", finding.description());
         assertEquals(Set.of(), finding.stops());
     }
@@ -92,7 +92,7 @@ final class PortProbeTest {
     void connectedCallBridgesProveThatThePortIsReachable() {
         two.add("10.61.7.1:5223");
         three.add("10.61.7.1:5223");
-        assertEquals(Set.of(DiagnosedFunction.BRIDGES), seen().get(0).stops());
+        assertEquals(Set.of(HealthCheckCategory.BRIDGES), seen().get(0).stops());
         bridgesConnected = true;
         assertEquals(Set.of(), seen().get(0).stops());
     }
@@ -102,17 +102,17 @@ final class PortProbeTest {
         two.addAll(Set.of("10.61.7.1:5222", "10.61.7.1:5223"));
         three.addAll(two);
         shared.put(ONE, 443);
-        assertEquals(Set.of(DiagnosedFunction.LOGINS), seen().get(0).stops(), "the shared port has not been probed");
+        assertEquals(Set.of(HealthCheckCategory.LOGINS), seen().get(0).stops(), "the shared port has not been probed");
         shared.put(TWO, 443);
         assertEquals(Set.of(), seen().get(0).stops());
         assertEquals(
                 "no other node can reach port 5222 of node1: no answer; users can connect through the shared port of node1",
                 seen().get(0).description());
         assertEquals(
-                Set.of(DiagnosedFunction.BRIDGES),
+                Set.of(HealthCheckCategory.BRIDGES),
                 seen().get(1).stops(),
                 "the shared port does not serve call bridges");
         two.add("10.61.7.1:443");
-        assertEquals(Set.of(DiagnosedFunction.LOGINS), seen().get(0).stops());
+        assertEquals(Set.of(HealthCheckCategory.LOGINS), seen().get(0).stops());
     }
 }

@@ -17,12 +17,12 @@ import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.console.Capability;
-import org.trestle.node.diagnostics.outside.InsideNetworks;
+import org.trestle.node.console.Subsystem;
+import org.trestle.node.diagnostics.outside.InternalNetworkRanges;
 import org.trestle.node.pki.Certificates;
 import org.trestle.node.pki.PkiException;
-import org.trestle.node.turn.ClusterRelays.KnownRelay;
-import org.trestle.node.turn.RelayAnnouncement;
+import org.trestle.node.turn.AdvertisedRelayStatus;
+import org.trestle.node.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.node.turn.TurnConfig;
 import org.trestle.turn.relay.AllocationView;
 import org.trestle.turn.relay.FiveTuple;
@@ -35,11 +35,11 @@ public final class FakeReachability {
     public static final Instant NOW = Instant.parse("2026-11-21T15:30:00Z");
 
     private static final ReachabilityConfig CONFIG =
-            new ReachabilityConfig(InsideNetworks.PRIVATE, Duration.ofHours(1));
+            new ReachabilityConfig(InternalNetworkRanges.PRIVATE, Duration.ofHours(1));
 
     private final AtomicLong nanos = new AtomicLong();
-    private final OutsideTraffic traffic = new OutsideTraffic(CONFIG, nanos::get);
-    private final EvidenceStore store;
+    private final ExternalTrafficTracker traffic = new ExternalTrafficTracker(CONFIG, nanos::get);
+    private final ReachabilityReportStore store;
     private final NodeId self;
 
     /** The address that this node's relay advertises. */
@@ -48,7 +48,7 @@ public final class FakeReachability {
     public FakeReachability(Cluster cluster, NodeConfig node, Supplier<List<String>> domains) {
         self = cluster.self();
         traffic.exclude(() -> Set.of(address(relayHost)));
-        store = new EvidenceStore(new EvidenceStore.Dependencies(
+        store = new ReachabilityReportStore(new ReachabilityReportStore.Dependencies(
                 cluster,
                 node,
                 null,
@@ -64,7 +64,7 @@ public final class FakeReachability {
 
     List<KnownRelay> relays() {
         return List.of(new KnownRelay(
-                new RelayAnnouncement(
+                new AdvertisedRelayStatus(
                         self, relayHost, 3478, 0, 0, true, new TurnConfig.PortRange(24000, 29999), "", "", 0),
                 "xmpp1",
                 true));
@@ -79,7 +79,7 @@ public final class FakeReachability {
         }
     }
 
-    public Capability capability() {
+    public Subsystem subsystem() {
         return new ReachabilityCommands(
                 store,
                 new ReachabilityCommands.Dependencies(

@@ -16,14 +16,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
-import org.trestle.edge.protocol.EdgeReport;
-import org.trestle.edge.protocol.EdgeReport.Activity;
-import org.trestle.edge.protocol.EdgeReport.RelayState;
+import org.trestle.edge.protocol.EdgeStatusReport;
+import org.trestle.edge.protocol.EdgeStatusReport.Activity;
+import org.trestle.edge.protocol.EdgeStatusReport.RelayState;
 import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.console.CheckOutcome;
-import org.trestle.node.console.DiagnosedFunction;
-import org.trestle.node.console.Finding;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.doctor.DoctorReport;
 import org.trestle.node.edge.EdgeRecord;
@@ -32,7 +32,7 @@ import org.trestle.node.edge.link.LinkState;
 import org.trestle.node.pki.CertificateSubject;
 import org.trestle.node.pki.Certificates;
 import org.trestle.turn.credentials.CredentialSnapshot;
-import org.trestle.turn.credentials.SharedKey;
+import org.trestle.turn.credentials.TurnRestSharedSecret;
 import org.trestle.turn.probe.AllocationProbe;
 
 /** Introduces one fault at a time into the evidence of a working edge, and checks the finding that the doctor ranks first. */
@@ -45,7 +45,7 @@ final class EdgeFindingsTest {
             TunnelIdentity.create("cluster", new SecureRandom()),
             false);
     private static final CredentialSnapshot KEYS =
-            new CredentialSnapshot(Map.of(), List.of(new SharedKey(2, "key", NOW, null)), Map.of());
+            new CredentialSnapshot(Map.of(), List.of(new TurnRestSharedSecret(2, "key", NOW, null)), Map.of());
 
     private @Nullable LinkFailure failure;
     private Duration clockOffset = Duration.ZERO;
@@ -77,8 +77,8 @@ final class EdgeFindingsTest {
                 address(publicAddress), 443, 5222, 80, 3478, 0, "turn.example.net", 24000, 29999, 3000, 0);
     }
 
-    private EdgeReport report() {
-        return new EdgeReport(
+    private EdgeStatusReport report() {
+        return new EdgeStatusReport(
                 arrivals,
                 unpublished,
                 List.of(),
@@ -87,31 +87,32 @@ final class EdgeFindingsTest {
                 List.of());
     }
 
-    private EdgeOverview edge() {
+    private EdgeStatusSnapshot edge() {
         boolean up = failure == null;
         Duration age = Duration.ofMinutes(1);
-        return new EdgeOverview(
+        return new EdgeStatusSnapshot(
                 new LinkState(EDGE, up, age, profile(), failure, Duration.ZERO, clockOffset, up, 0),
-                List.of(new EdgeOverview.Tunnel("xmpp1", up, true, age, Duration.ZERO, 0, failure)),
+                List.of(new EdgeStatusSnapshot.Tunnel("xmpp1", up, true, age, Duration.ZERO, 0, failure)),
                 up ? report() : null);
     }
 
-    private Finding first() {
-        List<Finding> all = new ArrayList<>(TunnelFindings.of(List.of(edge())));
-        new PublishedNameFindings(
+    private DiagnosticFinding first() {
+        List<DiagnosticFinding> all = new ArrayList<>(EdgeTunnelDiagnostics.of(List.of(edge())));
+        new PublicHostnameDiagnostics(
                         List.of(edge()), published, List.of("xmpp1.example.com"), List.of("example.com"), dns, NOW)
                 .all().stream()
                         .filter(finding -> !finding.description().startsWith("no name is published"))
                         .forEach(all::add);
         if (failure == null) {
-            all.addAll(RelayFindings.of(edge(), profile(), report(), KEYS, probe));
+            all.addAll(EdgeTurnRelayDiagnostics.of(edge(), profile(), report(), KEYS, probe));
         }
-        all.add(Finding.verified(Finding.Layer.LOGIN, Set.of(DiagnosedFunction.LOGINS), "a user logged in"));
+        all.add(DiagnosticFinding.verified(
+                DiagnosticFinding.Layer.LOGIN, Set.of(HealthCheckCategory.LOGINS), "a user logged in"));
         return new DoctorReport(all, false).checks().get(0);
     }
 
     private void assertFirst(CheckOutcome outcome, String description) {
-        Finding first = first();
+        DiagnosticFinding first = first();
         assertTrue(first.description().contains(description), first.description());
         assertEquals(outcome, first.outcome());
     }
@@ -123,7 +124,7 @@ final class EdgeFindingsTest {
 
     @Test
     void aLostTunnelIsAnOutageOnlyWithoutAnotherEdgeAndRaisesAnAlarm() {
-        EdgeOverview working = edge();
+        EdgeStatusSnapshot working = edge();
         failure = new LinkFailure(LinkFailure.Kind.TIMED_OUT, "timed out");
 
         assertFirst(
@@ -131,8 +132,8 @@ final class EdgeFindingsTest {
                 "outside clients cannot connect: the tunnel from xmpp1 to edge dmz (10.0.1.5:5291) timed out");
         assertEquals(
                 List.of(Set.of()),
-                TunnelFindings.of(List.of(working, edge())).stream()
-                        .map(Finding::stops)
+                EdgeTunnelDiagnostics.of(List.of(working, edge())).stream()
+                        .map(DiagnosticFinding::stops)
                         .toList());
         assertEquals(
                 List.of(Alarm.EDGE_UNREACHABLE),

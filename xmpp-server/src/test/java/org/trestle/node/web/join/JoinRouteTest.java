@@ -30,8 +30,8 @@ import org.trestle.cluster.sim.LocalTables;
 import org.trestle.node.sessions.FakeNodeRpc;
 import org.trestle.node.web.TestHttpServer;
 import org.trestle.xmpp.feature.calls.SpaceFixture;
-import org.trestle.xmpp.feature.calls.space.Space;
-import org.trestle.xmpp.feature.calls.space.SpaceField;
+import org.trestle.xmpp.feature.calls.space.MeetingSpace;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -79,7 +79,7 @@ final class JoinRouteTest {
                 spaces.admission,
                 () -> "example.com",
                 accounts,
-                new FailoverHosts(() -> List.of("xmpp2.example.com")),
+                new BrowserFailoverHosts(() -> List.of("xmpp2.example.com")),
                 () -> NOW,
                 nanos::get));
     }
@@ -171,14 +171,19 @@ final class JoinRouteTest {
         assertEquals(200, join("88412207", "open").statusCode());
     }
 
-    private Space addSpace() {
-        return spaces.add(
-                Map.of(SpaceField.CALL_ID, "1000", SpaceField.PASSCODE, "2468", SpaceField.SECRET, "link-secret"));
+    private MeetingSpace addSpace() {
+        return spaces.add(Map.of(
+                MeetingSpaceField.CALL_ID,
+                "1000",
+                MeetingSpaceField.PASSCODE,
+                "2468",
+                MeetingSpaceField.SECRET,
+                "link-secret"));
     }
 
     @Test
     void aSpaceIssuesATicketWithoutAskingTheBridges() throws Exception {
-        Space space = addSpace();
+        MeetingSpace space = addSpace();
         assertEquals(503, join("1000", "2468").statusCode());
         spaces.connectHost("cb3");
         for (String form : List.of("call=1000&passcode=2468", "call=1000&secret=link-secret")) {

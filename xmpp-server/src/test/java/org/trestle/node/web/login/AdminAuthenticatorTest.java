@@ -19,9 +19,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.auth.accounts.Operator;
-import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.web.TestHttpServer;
 
@@ -42,11 +42,11 @@ final class AdminAuthenticatorTest {
         }
 
         @Override
-        public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
             return adminAccounts.administrators.authorize(
                     request,
                     request.method().equals("GET") ? ConsoleCommand.Permission.LOOK : ConsoleCommand.Permission.CHANGE,
-                    caller -> HttpRoute.now(HttpAnswer.of(HttpResponseStatus.OK, "text/plain", caller.name())));
+                    caller -> HttpRoute.now(HttpRouteResponse.of(HttpResponseStatus.OK, "text/plain", caller.name())));
         }
     }
 

@@ -17,7 +17,7 @@ import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
-import org.trestle.auth.sasl.AccountMechanisms;
+import org.trestle.auth.sasl.AccountSaslMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.sim.LocalTables;
@@ -47,8 +47,8 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
         accounts.add("admin@example.com", "secret", true).toCompletableFuture().get(20, TimeUnit.SECONDS);
         accounts.add("alice@example.com", "secret", false).toCompletableFuture().get(20, TimeUnit.SECONDS);
         PasswordStore passwords = new PasswordStore(accounts, operators);
-        mechanisms = new AccountMechanisms(
-                new AccountMechanisms.Keys(passwords, derivation, new ClusterKey(tables, random)),
+        mechanisms = new AccountSaslMechanisms(
+                new AccountSaslMechanisms.Keys(passwords, derivation, new ClusterKey(tables, random)),
                 new ClientCertificates(List.of(), List.of(), () -> now),
                 LoginRateLimiter.standard(),
                 random);

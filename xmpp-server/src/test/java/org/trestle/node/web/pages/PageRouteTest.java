@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.web.TestHttpServer;
-import org.trestle.node.web.join.FailoverHosts;
+import org.trestle.node.web.join.BrowserFailoverHosts;
 
 /** Tests how the page files are served, and checks rules for their content. */
 final class PageRouteTest {
@@ -51,7 +51,7 @@ final class PageRouteTest {
             new PageFiles(),
             List.of(ConsoleCommand.change(
                     "xmpp fly", "<where>", "lets it <b>fly</b>", request -> Confirmation.of("up"))),
-            new FailoverHosts(() -> List.of("xmpp2.example.com", "2001:db8::3")));
+            new BrowserFailoverHosts(() -> List.of("xmpp2.example.com", "2001:db8::3")));
     private static TestHttpServer listener;
 
     @BeforeAll

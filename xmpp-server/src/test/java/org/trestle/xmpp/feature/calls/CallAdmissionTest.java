@@ -26,9 +26,9 @@ import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
 import org.trestle.xmpp.feature.calls.live.CallAdmission.JoinCredentials;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
 import org.trestle.xmpp.feature.calls.space.GuestPolicy;
-import org.trestle.xmpp.feature.calls.space.Space;
-import org.trestle.xmpp.feature.calls.space.SpaceField;
-import org.trestle.xmpp.feature.calls.space.SpaceStore.Generate;
+import org.trestle.xmpp.feature.calls.space.MeetingSpace;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore.Generate;
 
 final class CallAdmissionTest {
     private static final String OWNER = "alice@example.com";
@@ -36,13 +36,19 @@ final class CallAdmissionTest {
     private static final String LINK = "link-secret";
 
     private final SpaceFixture cluster = new SpaceFixture();
-    private Space space;
+    private MeetingSpace space;
 
     @BeforeEach
     void addSpace() {
         await(cluster.tables()
                 .commit(Change.of().put("users", OWNER, new byte[0]).build()));
-        space = cluster.add(Map.of(SpaceField.PASSCODE, "2468", SpaceField.SECRET, LINK, SpaceField.OWNER_JID, OWNER));
+        space = cluster.add(Map.of(
+                MeetingSpaceField.PASSCODE,
+                "2468",
+                MeetingSpaceField.SECRET,
+                LINK,
+                MeetingSpaceField.OWNER_JID,
+                OWNER));
         cluster.connectHost("cb1");
     }
 
@@ -83,8 +89,8 @@ final class CallAdmissionTest {
     void onlyTheOwnerNeedsNeitherPasscodeNorLink() {
         assertTrue(accepts("٢٤٦٨", "", null) && accepts("", LINK, null) && accepts("", "", OWNER));
         assertTrue(!accepts("", "", null) && !accepts("1357", "", "bob@example.com") && !accepts("", "2468", null));
-        space = await(
-                cluster.spaces.change(space.id(), Map.of(SpaceField.NON_MEMBER_ACCESS, "false"), Generate.NOTHING));
+        space = await(cluster.spaces.change(
+                space.id(), Map.of(MeetingSpaceField.NON_MEMBER_ACCESS, "false"), Generate.NOTHING));
         assertTrue(accepts("", "", OWNER) && !accepts("2468", "", "bob@example.com") && !accepts("", LINK, null));
     }
 

@@ -8,33 +8,33 @@ import java.util.function.Consumer;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.StateFingerprint;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.xmpp.feature.calls.live.AvailableCallBridge;
 import org.trestle.xmpp.feature.calls.live.CallAdmission;
 import org.trestle.xmpp.feature.calls.live.LiveCallStore;
-import org.trestle.xmpp.feature.calls.live.SpaceHostingBridge;
 import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
-import org.trestle.xmpp.feature.calls.space.Space;
-import org.trestle.xmpp.feature.calls.space.SpaceField;
-import org.trestle.xmpp.feature.calls.space.SpaceStore;
+import org.trestle.xmpp.feature.calls.space.MeetingSpace;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore;
 
 /** The stores for spaces on a cluster that has only tables and a directory, both in memory. */
 public final class SpaceFixture implements Cluster {
     private final Tables tables = new LocalTables();
-    private final Directory directory = new LocalDirectory();
+    private final ClusterSessionDirectory directory = new LocalDirectory();
     private final SecureRandom random = new SecureRandom();
 
     public volatile Instant now = Instant.parse("2026-11-21T15:30:00Z");
     public final CallBridges callBridges = new ReplicatedCallBridgeStore(tables, random);
-    public final SpaceStore spaces = new SpaceStore(tables, random);
+    public final MeetingSpaceStore spaces = new MeetingSpaceStore(tables, random);
     public final GuestPolicyStore policy = new GuestPolicyStore(tables);
     public final LiveCallStore calls = new LiveCallStore(this, () -> now, random);
     public final CallAdmission admission = new CallAdmission(this, callBridges, () -> now, random);
@@ -43,8 +43,8 @@ public final class SpaceFixture implements Cluster {
         return stage.toCompletableFuture().join();
     }
 
-    public Space add(Map<SpaceField, String> values) {
-        return await(spaces.add(values, SpaceStore.Generate.NOTHING));
+    public MeetingSpace add(Map<MeetingSpaceField, String> values) {
+        return await(spaces.add(values, MeetingSpaceStore.Generate.NOTHING));
     }
 
     /** Adds a call bridge, connects it and registers it as a host for six participants. */
@@ -52,7 +52,7 @@ public final class SpaceFixture implements Cluster {
         String domain = name + ".example.com";
         await(callBridges.add(name));
         await(directory.attach(domain, domain));
-        await(calls.hosts().register(new SpaceHostingBridge(domain, "instance", self().value(), "mesh", 6)));
+        await(calls.hosts().register(new AvailableCallBridge(domain, "instance", self().value(), "mesh", 6)));
     }
 
     @Override
@@ -66,7 +66,7 @@ public final class SpaceFixture implements Cluster {
     }
 
     @Override
-    public Directory directory() {
+    public ClusterSessionDirectory directory() {
         return directory;
     }
 
@@ -96,7 +96,7 @@ public final class SpaceFixture implements Cluster {
     }
 
     @Override
-    public Subscription onServing(Consumer<Boolean> listener) {
+    public ListenerRegistration onServing(Consumer<Boolean> listener) {
         listener.accept(true);
         return () -> {};
     }

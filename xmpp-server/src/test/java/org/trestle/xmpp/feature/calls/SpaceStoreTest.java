@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.trestle.xmpp.feature.calls.SpaceFixture.await;
-import static org.trestle.xmpp.feature.calls.space.SpaceField.CALL_ID;
-import static org.trestle.xmpp.feature.calls.space.SpaceField.NAME;
-import static org.trestle.xmpp.feature.calls.space.SpaceField.OWNER_JID;
-import static org.trestle.xmpp.feature.calls.space.SpaceField.PASSCODE;
-import static org.trestle.xmpp.feature.calls.space.SpaceField.SECONDARY_URI;
-import static org.trestle.xmpp.feature.calls.space.SpaceField.SECRET;
-import static org.trestle.xmpp.feature.calls.space.SpaceField.URI;
+import static org.trestle.xmpp.feature.calls.space.MeetingSpaceField.CALL_ID;
+import static org.trestle.xmpp.feature.calls.space.MeetingSpaceField.NAME;
+import static org.trestle.xmpp.feature.calls.space.MeetingSpaceField.OWNER_JID;
+import static org.trestle.xmpp.feature.calls.space.MeetingSpaceField.PASSCODE;
+import static org.trestle.xmpp.feature.calls.space.MeetingSpaceField.SECONDARY_URI;
+import static org.trestle.xmpp.feature.calls.space.MeetingSpaceField.SECRET;
+import static org.trestle.xmpp.feature.calls.space.MeetingSpaceField.URI;
 
 import java.util.List;
 import java.util.Map;
@@ -21,30 +21,30 @@ import org.junit.jupiter.api.Test;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.node.backup.TestBackup;
 import org.trestle.xmpp.feature.calls.space.GuestPolicy;
-import org.trestle.xmpp.feature.calls.space.Space;
-import org.trestle.xmpp.feature.calls.space.SpaceException;
-import org.trestle.xmpp.feature.calls.space.SpaceField;
-import org.trestle.xmpp.feature.calls.space.SpaceStore.Generate;
+import org.trestle.xmpp.feature.calls.space.MeetingSpace;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceException;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore.Generate;
 
 final class SpaceStoreTest {
     private final SpaceFixture cluster = new SpaceFixture();
 
-    private SpaceException refusal(Map<SpaceField, String> values) {
+    private MeetingSpaceException refusal(Map<MeetingSpaceField, String> values) {
         return assertInstanceOf(
-                SpaceException.class,
+                MeetingSpaceException.class,
                 assertThrows(CompletionException.class, () -> cluster.add(values))
                         .getCause());
     }
 
     @Test
     void callIdsAndUrisAreUniqueUntilTheyAreReleased() {
-        Space first = cluster.add(Map.of(CALL_ID, "1000", URI, "sales", SECONDARY_URI, "1000"));
+        MeetingSpace first = cluster.add(Map.of(CALL_ID, "1000", URI, "sales", SECONDARY_URI, "1000"));
         assertEquals("callId", refusal(Map.of(CALL_ID, "1 000")).field());
         assertEquals(
                 ErrorCategory.CONFLICT, refusal(Map.of(SECONDARY_URI, "Sales")).category());
 
         await(cluster.spaces.change(first.id(), Map.of(CALL_ID, "2000"), Generate.NOTHING));
-        Space second = cluster.add(Map.of(CALL_ID, "1000"));
+        MeetingSpace second = cluster.add(Map.of(CALL_ID, "1000"));
         assertEquals(second, cluster.spaces.findByCallId("１٠۰0"));
 
         await(cluster.spaces.delete(first.id()));
@@ -68,16 +68,16 @@ final class SpaceStoreTest {
 
     @Test
     void theLinkSecretChangesOnlyOnRequest() {
-        Space space = cluster.add(Map.of());
-        Space renamed = await(cluster.spaces.change(space.id(), Map.of(NAME, "Sales"), Generate.NOTHING));
+        MeetingSpace space = cluster.add(Map.of());
+        MeetingSpace renamed = await(cluster.spaces.change(space.id(), Map.of(NAME, "Sales"), Generate.NOTHING));
         assertEquals(space.get(SECRET), renamed.get(SECRET));
-        Space regenerated = await(cluster.spaces.change(space.id(), Map.of(), new Generate(false, true)));
+        MeetingSpace regenerated = await(cluster.spaces.change(space.id(), Map.of(), new Generate(false, true)));
         assertNotEquals(space.get(SECRET), regenerated.get(SECRET));
     }
 
     @Test
     void aBackupHasSpacesAndThePolicyButNoCalls() throws Exception {
-        Space space = cluster.add(Map.of(CALL_ID, "1000", PASSCODE, "2468"));
+        MeetingSpace space = cluster.add(Map.of(CALL_ID, "1000", PASSCODE, "2468"));
         await(cluster.policy.change(Map.of(GuestPolicy.URL, "https://join.example.com")));
         cluster.connectHost("cb1");
         await(cluster.calls.start(space.id()));

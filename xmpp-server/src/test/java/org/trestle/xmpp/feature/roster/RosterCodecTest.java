@@ -12,8 +12,8 @@ import org.trestle.xmpp.stanza.Presence;
 
 /** Pins the stored format, which every release must read and write. */
 final class RosterCodecTest {
-    private static final SubscriptionContent HELLO =
-            new SubscriptionContent("i", "de", Payload.of(new byte[] {'<', 'x', '/', '>'}));
+    private static final SubscriptionStanzaPayload HELLO =
+            new SubscriptionStanzaPayload("i", "de", Payload.of(new byte[] {'<', 'x', '/', '>'}));
     private static final String BYTES =
             "0100000002030300036140620006c384f09f998202000167000168040800036340640000043c782f3e0103000365406600043c782f3e0001690002646500016900026465";
 

@@ -19,7 +19,7 @@ import org.trestle.xmpp.xml.Element;
 /** The tables of RFC 6121 appendix A, row by row, and what pre-approval (3.4) adds to them. */
 final class SubscriptionTransitionsTest {
     private static final Jid JULIET = Jid.of("juliet@example.com");
-    private static final SubscriptionContent HELLO = new SubscriptionContent(
+    private static final SubscriptionStanzaPayload HELLO = new SubscriptionStanzaPayload(
             "a1",
             "de",
             Payload.of(Element.of("status", "jabber:client").text("hello").build()));
@@ -191,7 +191,7 @@ final class SubscriptionTransitionsTest {
     /** Rows of the first version end with the notices. */
     @Test
     void aRosterWithoutIdsAndLanguagesIsRead() {
-        SubscriptionContent bare = new SubscriptionContent(null, null, HELLO.content());
+        SubscriptionStanzaPayload bare = new SubscriptionStanzaPayload(null, null, HELLO.content());
         Roster roster = Roster.EMPTY
                 .with(Contact.unknown(JULIET).withRequest(bare))
                 .with(new Roster.Notice(Presence.Type.SUBSCRIBE, JULIET, bare));

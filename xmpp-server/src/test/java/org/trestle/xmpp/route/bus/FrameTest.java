@@ -28,7 +28,7 @@ final class FrameTest {
     private static final Jid TO = Jid.of("bob@trestle.test/büro");
     private static final Jid FROM = Jid.of("cb1.trestle.test");
 
-    private static Frame.RoutedStanza trip(RecipientMode recipient, int hops, String endpoint, Stanza stanza) {
+    private static Frame.RoutedStanza trip(RecipientSelectionMode recipient, int hops, String endpoint, Stanza stanza) {
         ByteBuf frame = FrameCodec.encode(
                 ByteBufAllocator.DEFAULT,
                 new Frame.RoutedStanza(recipient, hops, endpoint, stanza instanceof Presence ? "s9" : "", 0, stanza));
@@ -45,7 +45,7 @@ final class FrameTest {
         Message message = new Message(Message.Type.CHAT, TO, FROM, null, null, Payload.EMPTY);
         for (Priority sender : List.of(Priority.ANONYMOUS, Priority.ACCOUNT, Priority.RESERVED)) {
             Frame.RoutedStanza sent =
-                    new Frame.RoutedStanza(RecipientMode.ADDRESS, 0, null, "", number, message, sender);
+                    new Frame.RoutedStanza(RecipientSelectionMode.ADDRESS, 0, null, "", number, message, sender);
             ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, sent);
             try {
                 assertEquals(sent, FrameCodec.decode(frame.duplicate()));
@@ -66,7 +66,7 @@ final class FrameTest {
         Payload body = Payload.of("<body  a='1'>x &amp;\n</body>".getBytes(StandardCharsets.UTF_8));
         for (Message.Type type : Message.Type.values()) {
             Message message = new Message(type, TO, FROM, null, "de", body);
-            Frame.RoutedStanza routed = trip(RecipientMode.ADDRESS, 2, null, message);
+            Frame.RoutedStanza routed = trip(RecipientSelectionMode.ADDRESS, 2, null, message);
             assertEquals(message, routed.stanza());
             assertArrayEquals(body.bytes(), routed.stanza().payload());
             assertEquals(2, routed.hops());
@@ -74,30 +74,31 @@ final class FrameTest {
         for (Presence.Type type : Presence.Type.values()) {
             Presence presence = new Presence(type, TO, FROM, "7", null, Payload.EMPTY);
             assertEquals(
-                    new Frame.RoutedStanza(RecipientMode.EACH, 0, "s1", "s9", 0, presence),
-                    trip(RecipientMode.EACH, 0, "s1", presence));
+                    new Frame.RoutedStanza(RecipientSelectionMode.EACH, 0, "s1", "s9", 0, presence),
+                    trip(RecipientSelectionMode.EACH, 0, "s1", presence));
         }
         for (Iq.Type type : Iq.Type.values()) {
             Iq iq = new Iq(type, TO, FROM, "i", null, body);
             assertEquals(
-                    new Frame.RoutedStanza(RecipientMode.ONLY, 3, "s2", "", 0, iq),
-                    trip(RecipientMode.ONLY, 3, "s2", iq));
+                    new Frame.RoutedStanza(RecipientSelectionMode.ONLY, 3, "s2", "", 0, iq),
+                    trip(RecipientSelectionMode.ONLY, 3, "s2", iq));
         }
     }
 
     @Test
     void longTextsNeedMoreThanOneByteOfLength() {
         Message message = new Message(Message.Type.CHAT, TO, FROM, "é".repeat(9_000), null, Payload.EMPTY);
-        assertEquals(message, trip(RecipientMode.ADDRESS, 0, null, message).stanza());
+        assertEquals(
+                message, trip(RecipientSelectionMode.ADDRESS, 0, null, message).stanza());
     }
 
     @Test
     void otherFramesSurviveARoundTrip() {
         ByteBuf flow = FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.FlowControl(true, TO, "h"));
         ByteBuf seen = FrameCodec.encode(
-                ByteBufAllocator.DEFAULT, new Frame.PresenceSeen(false, new PresenceOrigin(TO, "s"), FROM));
+                ByteBufAllocator.DEFAULT, new Frame.PresenceSeen(false, new PresenceSenderIdentity(TO, "s"), FROM));
         assertEquals(new Frame.FlowControl(true, TO, "h"), FrameCodec.decode(flow));
-        assertEquals(new Frame.PresenceSeen(false, new PresenceOrigin(TO, "s"), FROM), FrameCodec.decode(seen));
+        assertEquals(new Frame.PresenceSeen(false, new PresenceSenderIdentity(TO, "s"), FROM), FrameCodec.decode(seen));
         flow.release();
         seen.release();
     }
@@ -106,7 +107,7 @@ final class FrameTest {
     void componentFramesSurviveARoundTrip() {
         Message message = new Message(Message.Type.CHAT, FROM, TO, "1", null, Payload.EMPTY);
         Frame.Tracked tracked = new Frame.Tracked(
-                -7L << 32 | 5, 300, new Frame.RoutedStanza(RecipientMode.ONLY, 1, "c1", "", 0, message));
+                -7L << 32 | 5, 300, new Frame.RoutedStanza(RecipientSelectionMode.ONLY, 1, "c1", "", 0, message));
         Frame.Receipts written = new Frame.Receipts(Map.of(-7L << 32 | 5, 300, 9L, Integer.MIN_VALUE));
         Map.of(
                         tracked,
@@ -128,7 +129,7 @@ final class FrameTest {
         ByteBuf good = FrameCodec.encode(
                 ByteBufAllocator.DEFAULT,
                 new Frame.RoutedStanza(
-                        RecipientMode.ONLY,
+                        RecipientSelectionMode.ONLY,
                         0,
                         "s",
                         "s9",

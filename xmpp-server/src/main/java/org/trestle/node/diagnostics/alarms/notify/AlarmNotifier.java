@@ -20,12 +20,12 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmTracker;
 import org.trestle.node.diagnostics.alarms.AlarmTracker.ActiveAlarm;
-import org.trestle.node.sessions.RpcRowCodec;
+import org.trestle.node.sessions.StringRowJsonCodec;
 
 /**
  * Sends a notification when an alarm is raised and another when it clears. The first node to record the alarm in a
@@ -38,7 +38,7 @@ public final class AlarmNotifier implements AutoCloseable {
     private static final int MAX_QUEUED_NOTIFICATIONS = 64;
 
     private final NotificationConfig config;
-    private final TaskMonitor recording;
+    private final BackgroundTaskHealth recording;
     private final String node;
     private final Cluster cluster;
     private final AlarmTracker alarms;
@@ -96,14 +96,14 @@ public final class AlarmNotifier implements AutoCloseable {
             List<NotificationChannel> channels,
             Executor thread,
             MeterRegistry registry) {
-        this.recording = new TaskMonitor("alarm-recording", registry);
+        this.recording = new BackgroundTaskHealth("alarm-recording", registry);
         this.config = config;
         this.node = node;
         this.cluster = cluster;
         this.alarms = alarms;
         this.timers = timers;
         this.channels = channels.stream()
-                .<NotificationChannel>map(channel -> new MonitoredChannel(channel, registry))
+                .<NotificationChannel>map(channel -> new FailureAlarmingChannel(channel, registry))
                 .toList();
         this.thread = thread;
         this.sender = new NotificationSender(this.channels, config.perHour(), timers, thread);
@@ -180,7 +180,7 @@ public final class AlarmNotifier implements AutoCloseable {
 
     /** Returns whether this node is responsible for reporting that the alarm has cleared. */
     private boolean isResponsibleFor(Row row) {
-        String owner = RpcRowCodec.decode(row.value()).get(0).get(0);
+        String owner = StringRowJsonCodec.decode(row.value()).get(0).get(0);
         ClusterStatus status = cluster.status();
         boolean there =
                 status.peers().stream().anyMatch(peer -> peer.id().value().equals(owner) && peer.up());
@@ -201,7 +201,7 @@ public final class AlarmNotifier implements AutoCloseable {
     }
 
     private byte[] row(Alarm alarm) {
-        return RpcRowCodec.encode(List.of(List.of(
+        return StringRowJsonCodec.encode(List.of(List.of(
                 cluster.self().value(),
                 alarm.type(),
                 alarm.about(),
@@ -211,7 +211,7 @@ public final class AlarmNotifier implements AutoCloseable {
     }
 
     private static Alarm alarm(Row row) {
-        List<String> texts = RpcRowCodec.decode(row.value()).get(0);
+        List<String> texts = StringRowJsonCodec.decode(row.value()).get(0);
         return new Alarm(texts.get(1), texts.get(2), texts.get(3), texts.get(4), texts.get(5));
     }
 

@@ -47,7 +47,7 @@ record MailChannel(Mail config) implements NotificationChannel {
                     config.server(),
                     config.port(),
                     config.user(),
-                    password == null ? null : NotificationFiles.secret(password, "password"));
+                    password == null ? null : NotificationCredentialFiles.secret(password, "password"));
             transport.sendMessage(message, message.getAllRecipients());
             return transport.getLastServerResponse().strip();
         } catch (MessagingException refused) {
@@ -87,7 +87,7 @@ record MailChannel(Mail config) implements NotificationChannel {
             properties.setProperty("mail.smtp.socketFactory.fallback", "false");
             properties.put(
                     "mail.smtp.ssl.socketFactory",
-                    NotificationFiles.trust(config.bundle(), "trestle.alarms.mail.bundle")
+                    NotificationCredentialFiles.trust(config.bundle(), "trestle.alarms.mail.bundle")
                             .getSocketFactory());
         }
         for (String what : new String[] {"connectiontimeout", "timeout", "writetimeout"}) {

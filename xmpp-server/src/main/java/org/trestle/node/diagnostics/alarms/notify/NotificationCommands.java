@@ -1,17 +1,17 @@
 package org.trestle.node.diagnostics.alarms.notify;
 
 import java.util.List;
-import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
+import org.trestle.node.console.Subsystem;
 import org.trestle.node.diagnostics.alarms.notify.AlarmNotifier.TestResult;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** The {@code xmpp alarms test} command. */
-public final class NotificationCommands implements Capability {
+public final class NotificationCommands implements Subsystem {
     private static final OutputFields<TestResult> ANSWER = OutputFields.<TestResult>of()
             .with("way", OutputSchema.TEXT, TestResult::channel)
             .with("works", OutputSchema.FLAG, TestResult::works)

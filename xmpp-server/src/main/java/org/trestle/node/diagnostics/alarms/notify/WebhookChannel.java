@@ -71,8 +71,9 @@ record WebhookChannel(Webhook config) implements NotificationChannel {
     private HttpURLConnection prepare(WebhookUrl url, byte[] body) throws IOException {
         HttpURLConnection connection = (HttpURLConnection) url.target().toURL().openConnection();
         if (connection instanceof HttpsURLConnection secure) {
-            secure.setSSLSocketFactory(NotificationFiles.trust(config.bundle(), "trestle.alarms.webhook.bundle")
-                    .getSocketFactory());
+            secure.setSSLSocketFactory(
+                    NotificationCredentialFiles.trust(config.bundle(), "trestle.alarms.webhook.bundle")
+                            .getSocketFactory());
         }
         connection.setConnectTimeout((int) TIMEOUT.toMillis());
         connection.setReadTimeout((int) TIMEOUT.toMillis());
@@ -105,7 +106,7 @@ record WebhookChannel(Webhook config) implements NotificationChannel {
 
     private static String signature(Path file, byte[] body) throws IOException {
         try {
-            byte[] secret = NotificationFiles.secret(file, "secret").getBytes(StandardCharsets.UTF_8);
+            byte[] secret = NotificationCredentialFiles.secret(file, "secret").getBytes(StandardCharsets.UTF_8);
             Mac mac = Mac.getInstance("HmacSHA256");
             mac.init(new SecretKeySpec(secret, "HmacSHA256"));
             return HexFormat.of().formatHex(mac.doFinal(body));

@@ -16,11 +16,11 @@ import org.trestle.xmpp.feature.calls.live.AdmissionResult.Reason;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket.Kind;
 import org.trestle.xmpp.feature.calls.space.GuestPolicy;
 import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
+import org.trestle.xmpp.feature.calls.space.MeetingSpace;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceException;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore;
 import org.trestle.xmpp.feature.calls.space.RandomIds;
-import org.trestle.xmpp.feature.calls.space.Space;
-import org.trestle.xmpp.feature.calls.space.SpaceException;
-import org.trestle.xmpp.feature.calls.space.SpaceField;
-import org.trestle.xmpp.feature.calls.space.SpaceStore;
 
 /**
  * Decides who may join a space (a permanent call address), starts the space's call, and issues the signed ticket that
@@ -31,7 +31,7 @@ public final class CallAdmission {
     private static final int NONCE_BYTES = 12;
     private static final int NICKNAME_BYTES = 8;
 
-    private final SpaceStore spaces;
+    private final MeetingSpaceStore spaces;
     private final GuestPolicyStore policy;
     private final LiveCallStore calls;
     private final CallBridges callBridges;
@@ -52,7 +52,7 @@ public final class CallAdmission {
     }
 
     public CallAdmission(Cluster cluster, CallBridges callBridges, InstantSource clock, SecureRandom random) {
-        this.spaces = new SpaceStore(cluster.tables(), random);
+        this.spaces = new MeetingSpaceStore(cluster.tables(), random);
         this.policy = new GuestPolicyStore(cluster.tables());
         this.calls = new LiveCallStore(cluster, clock, random);
         this.callBridges = callBridges;
@@ -73,8 +73,8 @@ public final class CallAdmission {
     }
 
     /** Returns the space that a call ID or a join link names, or null. */
-    public @Nullable Space find(JoinCredentials credentials) {
-        Space space = spaces.findByCallId(credentials.id());
+    public @Nullable MeetingSpace find(JoinCredentials credentials) {
+        MeetingSpace space = spaces.findByCallId(credentials.id());
         return space != null || credentials.secret().isEmpty() ? space : spaces.find(credentials.id());
     }
 
@@ -84,7 +84,7 @@ public final class CallAdmission {
      *
      * @param user the bare JID of a user who has signed in, or null for a guest
      */
-    public @Nullable String objection(Space space, JoinCredentials credentials, @Nullable String user) {
+    public @Nullable String objection(MeetingSpace space, JoinCredentials credentials, @Nullable String user) {
         if (user != null && space.isOwnedBy(user)) {
             return null;
         }
@@ -96,14 +96,15 @@ public final class CallAdmission {
             if (!rules.allowWeblinkAccess()) {
                 return "joining by link is turned off (\"space policy\")";
             }
-            return space.matches(SpaceField.SECRET, credentials.secret())
+            return space.matches(MeetingSpaceField.SECRET, credentials.secret())
                     ? null
                     : "the secret in the link is wrong or has been replaced";
         }
         if (user == null && !(rules.allowsIdEntry() && rules.resolveCoSpaceCallIds())) {
             return "joining by call ID is turned off (\"space policy\")";
         }
-        if (space.get(SpaceField.PASSCODE) == null || space.matches(SpaceField.PASSCODE, credentials.passcode())) {
+        if (space.get(MeetingSpaceField.PASSCODE) == null
+                || space.matches(MeetingSpaceField.PASSCODE, credentials.passcode())) {
             return null;
         }
         return "the passcode was " + (credentials.passcode().isEmpty() ? "missing" : "wrong");
@@ -113,7 +114,7 @@ public final class CallAdmission {
      * Starts the space's call if necessary, and issues a ticket with which the account can enter it. The caller must
      * have checked the credentials with {@link #objection}. An account that is admitted twice becomes two participants.
      */
-    public CompletionStage<AdmissionResult> admit(Space space, String account) {
+    public CompletionStage<AdmissionResult> admit(MeetingSpace space, String account) {
         String nickname = RandomIds.hex(random, NICKNAME_BYTES);
         return calls.start(space.id())
                 .thenApply(call -> issue(space, call, account, nickname, Kind.ENTRY))
@@ -134,7 +135,7 @@ public final class CallAdmission {
                 || (old.kind() != Kind.RECEIPT && old.expires().isBefore(clock.instant()))) {
             return CompletableFuture.completedFuture(new Denied(Reason.CREDENTIALS, "the ticket is not valid"));
         }
-        Space space = spaces.find(old.space());
+        MeetingSpace space = spaces.find(old.space());
         LiveCall call = calls.inSpace(old.space());
         if (space == null || call == null || !call.id().equals(old.call())) {
             return CompletableFuture.completedFuture(new Denied(Reason.ENDED, "the call has ended"));
@@ -145,8 +146,8 @@ public final class CallAdmission {
                 .exceptionally(CallAdmission::denial);
     }
 
-    private AdmissionResult issue(Space space, LiveCall call, String account, String nickname, Kind kind) {
-        SpaceHostingBridge host = calls.hosts().available(call.bridge());
+    private AdmissionResult issue(MeetingSpace space, LiveCall call, String account, String nickname, Kind kind) {
+        AvailableCallBridge host = calls.hosts().available(call.bridge());
         String secret = host == null ? null : secretOf(host.name());
         if (host == null || secret == null) {
             return new Denied(Reason.UNAVAILABLE, "the call bridge " + call.bridge() + " has just disconnected");
@@ -182,7 +183,7 @@ public final class CallAdmission {
     }
 
     private static AdmissionResult denial(Throwable failure) {
-        boolean ended = FailureCauses.cause(failure) instanceof SpaceException refused
+        boolean ended = FailureCauses.cause(failure) instanceof MeetingSpaceException refused
                 && refused.category() == ErrorCategory.MISSING;
         return new Denied(
                 ended ? Reason.ENDED : Reason.UNAVAILABLE, FailureCauses.describe(FailureCauses.cause(failure)));

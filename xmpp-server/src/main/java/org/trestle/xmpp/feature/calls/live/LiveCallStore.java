@@ -20,13 +20,13 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceException;
 import org.trestle.xmpp.feature.calls.space.RandomIds;
-import org.trestle.xmpp.feature.calls.space.SpaceException;
 
 /**
  * Stores the running calls, keyed by the ID of their space. Every write is a compare-and-set on the call's row, so a
  * space has at most one call and that call has one hosting bridge. A bridge learns of changes at its next heartbeat.
- * The returned stages fail with {@link SpaceException} or with the failure of the commit. Stateless and thread-safe.
+ * The returned stages fail with {@link MeetingSpaceException} or with the failure of the commit. Stateless and thread-safe.
  */
 public final class LiveCallStore {
     /** A call ends when it has had no participants for this long. */
@@ -42,18 +42,18 @@ public final class LiveCallStore {
     private static final Duration TOUCH_INTERVAL = Duration.ofSeconds(5);
 
     private final Tables tables;
-    private final SpaceHostStore hosts;
+    private final AvailableCallBridgeStore hosts;
     private final InstantSource clock;
     private final SecureRandom random;
 
     public LiveCallStore(Cluster cluster, InstantSource clock, SecureRandom random) {
         this.tables = cluster.tables();
-        this.hosts = new SpaceHostStore(cluster);
+        this.hosts = new AvailableCallBridgeStore(cluster);
         this.clock = clock;
         this.random = random;
     }
 
-    public SpaceHostStore hosts() {
+    public AvailableCallBridgeStore hosts() {
         return hosts;
     }
 
@@ -126,16 +126,16 @@ public final class LiveCallStore {
     private String leastBusyHost() {
         Map<String, Long> load =
                 list().stream().collect(Collectors.groupingBy(LiveCall::bridge, Collectors.counting()));
-        List<SpaceHostingBridge> available = hosts.available();
+        List<AvailableCallBridge> available = hosts.available();
         return available.stream()
-                .map(SpaceHostingBridge::domain)
-                .filter(domain -> load.getOrDefault(domain, 0L) < SpaceHostingBridge.MAX_CALLS)
+                .map(AvailableCallBridge::domain)
+                .filter(domain -> load.getOrDefault(domain, 0L) < AvailableCallBridge.MAX_CALLS)
                 .min(Comparator.comparing(domain -> load.getOrDefault(domain, 0L)))
-                .orElseThrow(() -> new SpaceException(
+                .orElseThrow(() -> new MeetingSpaceException(
                         ErrorCategory.BUSY,
                         available.isEmpty()
                                 ? "no call bridge that hosts spaces is connected (\"bridge status\")"
-                                : "every call bridge has reached its limit of " + SpaceHostingBridge.MAX_CALLS
+                                : "every call bridge has reached its limit of " + AvailableCallBridge.MAX_CALLS
                                         + " calls"));
     }
 
@@ -170,7 +170,7 @@ public final class LiveCallStore {
 
     private static LiveCall same(LiveCall expected, @Nullable LiveCall current) {
         if (current == null || !current.id().equals(expected.id())) {
-            throw new SpaceException(ErrorCategory.MISSING, "the call has ended");
+            throw new MeetingSpaceException(ErrorCategory.MISSING, "the call has ended");
         }
         return current;
     }
@@ -186,7 +186,7 @@ public final class LiveCallStore {
         LiveCall after;
         try {
             after = change.apply(before);
-        } catch (SpaceException refused) {
+        } catch (MeetingSpaceException refused) {
             return CompletableFuture.failedFuture(refused);
         }
         if (Objects.equals(before, after)) {
@@ -202,8 +202,8 @@ public final class LiveCallStore {
             }
             return attempt < MAX_ATTEMPTS
                     ? write(space, attempt + 1, change)
-                    : CompletableFuture.failedFuture(
-                            new SpaceException(ErrorCategory.BUSY, "the call was changed concurrently; try again"));
+                    : CompletableFuture.failedFuture(new MeetingSpaceException(
+                            ErrorCategory.BUSY, "the call was changed concurrently; try again"));
         });
     }
 }

@@ -54,7 +54,7 @@ public record GuestPolicy(
     /**
      * Parses fields by name. A missing or empty field has its default value, and an unknown field is ignored.
      *
-     * @throws SpaceException if a value is invalid
+     * @throws MeetingSpaceException if a value is invalid
      */
     public static GuestPolicy of(Map<String, String> values) {
         return new GuestPolicy(
@@ -105,8 +105,8 @@ public record GuestPolicy(
         return "https://" + uri.getRawAuthority().toLowerCase(Locale.ROOT);
     }
 
-    private static SpaceException invalid(String field, String expected) {
-        return new SpaceException(
+    private static MeetingSpaceException invalid(String field, String expected) {
+        return new MeetingSpaceException(
                 ErrorCategory.INVALID, field, field + " must be " + expected + "; nothing was changed");
     }
 }

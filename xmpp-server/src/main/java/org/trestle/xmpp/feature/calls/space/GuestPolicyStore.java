@@ -29,14 +29,14 @@ public final class GuestPolicyStore {
     }
 
     /**
-     * Updates the named fields; an empty value restores the default. The stage fails with {@link SpaceException} if a value
+     * Updates the named fields; an empty value restores the default. The stage fails with {@link MeetingSpaceException} if a value
      * is invalid.
      */
     public CompletionStage<GuestPolicy> change(Map<String, String> changes) {
         Map<String, String> valid;
         try {
             valid = GuestPolicy.of(changes).values();
-        } catch (SpaceException invalid) {
+        } catch (MeetingSpaceException invalid) {
             return CompletableFuture.failedFuture(invalid);
         }
         valid.keySet().retainAll(changes.keySet());

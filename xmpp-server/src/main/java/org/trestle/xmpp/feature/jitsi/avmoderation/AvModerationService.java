@@ -8,12 +8,12 @@ import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
+import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
-import org.trestle.xmpp.feature.jitsi.MeetingRequest;
-import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.jitsi.ParticipantServiceRequest;
 import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadataService;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Role;
@@ -31,7 +31,7 @@ public final class AvModerationService implements JitsiService {
     private static final String START_MUTED = "startMuted";
 
     private final RoomMetadataService metadata;
-    private @Nullable Meetings meetings;
+    private @Nullable JitsiServiceContext meetings;
     private @Nullable JsonMeetingData data;
 
     public AvModerationService(RoomMetadataService metadata) {
@@ -49,7 +49,7 @@ public final class AvModerationService implements JitsiService {
     }
 
     @Override
-    public void start(Meetings all) {
+    public void start(JitsiServiceContext all) {
         meetings = all;
         data = all.json("av-moderation", this::changed);
         all.rooms().listen(new RoomListener() {
@@ -70,7 +70,7 @@ public final class AvModerationService implements JitsiService {
         });
     }
 
-    private Meetings meetings() {
+    private JitsiServiceContext meetings() {
         return Objects.requireNonNull(meetings);
     }
 
@@ -79,7 +79,7 @@ public final class AvModerationService implements JitsiService {
     }
 
     private static boolean isModerator(Occupant participant) {
-        return participant.role() == Role.MODERATOR && !participant.nick().equals(Jitsi.FOCUS_NICK);
+        return participant.role() == Role.MODERATOR && !participant.nick().equals(JitsiProtocolConstants.FOCUS_NICK);
     }
 
     /**
@@ -98,7 +98,7 @@ public final class AvModerationService implements JitsiService {
     }
 
     @Override
-    public void handle(MeetingRequest request) {
+    public void handle(ParticipantServiceRequest request) {
         String media = request.element().attribute("mediaType");
         String enable = request.element().attribute("enable");
         String approved = request.element().attribute("jidToWhitelist");
@@ -115,7 +115,7 @@ public final class AvModerationService implements JitsiService {
         }
     }
 
-    private void enable(MeetingRequest request, String media, boolean enabled) {
+    private void enable(ParticipantServiceRequest request, String media, boolean enabled) {
         BareJid room = request.room();
         String actor = room + "/" + request.sender().nick();
         List<String> moderators = new ArrayList<>();
@@ -156,7 +156,8 @@ public final class AvModerationService implements JitsiService {
         });
     }
 
-    private void handleApproval(MeetingRequest request, String media, @Nullable String occupant, boolean allowed) {
+    private void handleApproval(
+            ParticipantServiceRequest request, String media, @Nullable String occupant, boolean allowed) {
         BareJid room = request.room();
         Occupant target = meetings().rooms().occupants(room).stream()
                 .filter(each -> (room + "/" + each.nick()).equals(occupant))

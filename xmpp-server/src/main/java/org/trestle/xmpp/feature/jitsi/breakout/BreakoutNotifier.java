@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
+import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.jitsi.Json;
-import org.trestle.xmpp.feature.jitsi.Meetings;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.RoomListener;
 import org.trestle.xmpp.jid.BareJid;
@@ -19,7 +19,7 @@ final class BreakoutNotifier implements RoomListener {
     private static final Duration BATCH_DELAY = Duration.ofMillis(300);
 
     private final BreakoutService breakout;
-    private final Meetings meetings;
+    private final JitsiServiceContext meetings;
     private final Set<BareJid> due = ConcurrentHashMap.newKeySet();
 
     /**
@@ -28,7 +28,7 @@ final class BreakoutNotifier implements RoomListener {
      */
     private final Map<BareJid, Map<String, @Nullable Object>> lastSent = new ConcurrentHashMap<>();
 
-    BreakoutNotifier(BreakoutService breakout, Meetings meetings) {
+    BreakoutNotifier(BreakoutService breakout, JitsiServiceContext meetings) {
         this.breakout = breakout;
         this.meetings = meetings;
     }
@@ -71,7 +71,7 @@ final class BreakoutNotifier implements RoomListener {
     }
 
     private static boolean isParticipant(Occupant occupant) {
-        return !occupant.nick().equals(Jitsi.FOCUS_NICK);
+        return !occupant.nick().equals(JitsiProtocolConstants.FOCUS_NICK);
     }
 
     void scheduleUpdate(BareJid main) {
@@ -134,6 +134,6 @@ final class BreakoutNotifier implements RoomListener {
                 "role",
                 occupant.role().value(),
                 "displayName",
-                Jitsi.displayName(occupant));
+                JitsiProtocolConstants.displayName(occupant));
     }
 }

@@ -5,10 +5,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
+import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
-import org.trestle.xmpp.feature.jitsi.MeetingRequest;
-import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.jitsi.ParticipantServiceRequest;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
@@ -24,7 +24,7 @@ public final class BreakoutService implements JitsiService {
     private static final int MAX_ROOMS = 100;
     private static final int MAX_NAME_CHARS = 200;
 
-    private @Nullable Meetings meetings;
+    private @Nullable JitsiServiceContext meetings;
     private @Nullable JsonMeetingData data;
 
     @Override
@@ -43,7 +43,7 @@ public final class BreakoutService implements JitsiService {
     }
 
     @Override
-    public void start(Meetings all) {
+    public void start(JitsiServiceContext all) {
         meetings = all;
         BreakoutNotifier updates = new BreakoutNotifier(this, all);
         data = all.json("breakout", (main, before, after) -> {
@@ -66,7 +66,7 @@ public final class BreakoutService implements JitsiService {
         }
     }
 
-    Meetings meetings() {
+    JitsiServiceContext meetings() {
         return Objects.requireNonNull(meetings);
     }
 
@@ -97,7 +97,7 @@ public final class BreakoutService implements JitsiService {
     }
 
     @Override
-    public void handle(MeetingRequest request) {
+    public void handle(ParticipantServiceRequest request) {
         BareJid main = main(request.room());
         String action = String.valueOf(request.element().attribute("type"));
         if (!request.element().name().equals(TYPE) || main == null) {
@@ -129,7 +129,7 @@ public final class BreakoutService implements JitsiService {
         }
     }
 
-    private void add(MeetingRequest request, BareJid main) {
+    private void add(ParticipantServiceRequest request, BareJid main) {
         if (roomList(main).names().size() >= MAX_ROOMS) {
             request.refuse(StanzaError.of(
                     Condition.RESOURCE_CONSTRAINT, "a meeting may have at most " + MAX_ROOMS + " breakout rooms"));
@@ -138,7 +138,7 @@ public final class BreakoutService implements JitsiService {
         }
     }
 
-    private void name(MeetingRequest request, BareJid main, BareJid room) {
+    private void name(ParticipantServiceRequest request, BareJid main, BareJid room) {
         String subject = request.element().attribute("subject");
         String name = subject == null ? "" : subject;
         if (name.length() > MAX_NAME_CHARS) {
@@ -157,7 +157,7 @@ public final class BreakoutService implements JitsiService {
     /**
      * Returns the breakout room that the attribute names. If there is none, it replies with an error and returns null.
      */
-    private @Nullable BareJid room(MeetingRequest request, BareJid main, String attribute) {
+    private @Nullable BareJid room(ParticipantServiceRequest request, BareJid main, String attribute) {
         Jid named = Jid.parse(String.valueOf(request.element().attribute(attribute)));
         if (named instanceof BareJid room && roomList(main).names().containsKey(room)) {
             return room;
@@ -167,7 +167,7 @@ public final class BreakoutService implements JitsiService {
     }
 
     /** Asks the participant's client to move. The server does not move the participant itself. */
-    private void move(MeetingRequest request, BareJid main) {
+    private void move(ParticipantServiceRequest request, BareJid main) {
         boolean toMainRoom = main.toString().equals(request.element().attribute("roomJid"));
         BareJid target = toMainRoom ? main : room(request, main, "roomJid");
         if (target == null) {
@@ -189,7 +189,7 @@ public final class BreakoutService implements JitsiService {
 
     @Override
     public RoomRules inMeetings() {
-        return new BreakoutGroupRules(this);
+        return new MainAndBreakoutRoomRules(this);
     }
 
     @Override

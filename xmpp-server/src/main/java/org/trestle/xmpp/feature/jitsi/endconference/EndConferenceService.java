@@ -3,8 +3,8 @@ package org.trestle.xmpp.feature.jitsi.endconference;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
-import org.trestle.xmpp.feature.jitsi.MeetingRequest;
-import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
+import org.trestle.xmpp.feature.jitsi.ParticipantServiceRequest;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
@@ -12,7 +12,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 public final class EndConferenceService implements JitsiService {
     private static final String TYPE = "end_conference";
 
-    private @Nullable Meetings meetings;
+    private @Nullable JitsiServiceContext meetings;
 
     @Override
     public String label() {
@@ -25,12 +25,12 @@ public final class EndConferenceService implements JitsiService {
     }
 
     @Override
-    public void start(Meetings all) {
+    public void start(JitsiServiceContext all) {
         meetings = all;
     }
 
     @Override
-    public void handle(MeetingRequest request) {
+    public void handle(ParticipantServiceRequest request) {
         if (!request.element().name().equals(TYPE)) {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, "expected " + TYPE));
         } else if (request.requireModerator()) {

@@ -6,12 +6,12 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
+import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
-import org.trestle.xmpp.feature.jitsi.MeetingRequest;
-import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.jitsi.ParticipantServiceRequest;
 import org.trestle.xmpp.feature.jitsi.permissions.PermissionsService;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.RoomListener;
@@ -33,7 +33,7 @@ public final class FileSharingService implements JitsiService {
     /** The maximum length of the metadata of one file. */
     private static final int MAX_FILE_CHARS = 4000;
 
-    private @Nullable Meetings meetings;
+    private @Nullable JitsiServiceContext meetings;
     private @Nullable JsonMeetingData data;
 
     @Override
@@ -47,7 +47,7 @@ public final class FileSharingService implements JitsiService {
     }
 
     @Override
-    public void start(Meetings all) {
+    public void start(JitsiServiceContext all) {
         meetings = all;
         data = all.json(FILES, this::changed);
         all.rooms().listen(new RoomListener() {
@@ -91,13 +91,17 @@ public final class FileSharingService implements JitsiService {
 
     private void send(BareJid room, Predicate<Occupant> recipients, Map<String, @Nullable Object> notice) {
         Objects.requireNonNull(meetings)
-                .send(this, room, recipients.and(each -> !each.nick().equals(Jitsi.FOCUS_NICK)), Json.message(notice));
+                .send(
+                        this,
+                        room,
+                        recipients.and(each -> !each.nick().equals(JitsiProtocolConstants.FOCUS_NICK)),
+                        Json.message(notice));
     }
 
     @Override
-    public void handle(MeetingRequest request) {
+    public void handle(ParticipantServiceRequest request) {
         Element element = request.element();
-        String action = element.is(TYPE, Jitsi.NAMESPACE) ? element.attribute("type") : null;
+        String action = element.is(TYPE, JitsiProtocolConstants.NAMESPACE) ? element.attribute("type") : null;
         String id = element.attribute(ID);
         StanzaError error = PermissionsService.check(request.sender(), PermissionsService.FILES);
         if (error != null) {
@@ -111,7 +115,7 @@ public final class FileSharingService implements JitsiService {
         }
     }
 
-    private void add(MeetingRequest request) {
+    private void add(ParticipantServiceRequest request) {
         String text = request.element().text();
         Map<String, @Nullable Object> file = text.length() <= MAX_FILE_CHARS ? Json.read(text) : null;
         if (file == null || !(file.get(ID) instanceof String id)) {
@@ -125,12 +129,12 @@ public final class FileSharingService implements JitsiService {
         Occupant author = request.sender();
         file.put("authorParticipantId", author.nick());
         file.put("authorParticipantJid", author.jid().toString());
-        file.put("authorParticipantName", Jitsi.displayName(author));
+        file.put("authorParticipantName", JitsiProtocolConstants.displayName(author));
         file.put("conferenceFullName", request.room().toString());
         change(request, files -> files.put(id, file));
     }
 
-    private void change(MeetingRequest request, Consumer<Map<String, @Nullable Object>> edit) {
+    private void change(ParticipantServiceRequest request, Consumer<Map<String, @Nullable Object>> edit) {
         request.reportFailure(data().chargedTo(request).change(request.room(), stored -> {
             Map<String, @Nullable Object> files = files(stored);
             edit.accept(files);

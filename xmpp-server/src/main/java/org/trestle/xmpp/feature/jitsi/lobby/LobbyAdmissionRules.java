@@ -3,7 +3,7 @@ package org.trestle.xmpp.feature.jitsi.lobby;
 import java.util.List;
 import java.util.Map;
 import org.trestle.cluster.api.Change;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.breakout.BreakoutService;
 import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadataService;
@@ -66,20 +66,20 @@ record LobbyAdmissionRules(LobbyService lobby, RoomMetadataService metadata, Bre
         if (waiting == null || error.condition() != Condition.REGISTRATION_REQUIRED) {
             return error;
         }
-        Element name = newcomer.child("nick", Jitsi.NICK);
+        Element name = newcomer.child("nick", JitsiProtocolConstants.NICK);
         return name == null || name.text().isBlank()
                 ? new StanzaError(
                         StanzaError.Type.MODIFY,
                         Condition.NOT_ACCEPTABLE,
                         "a display name is required",
-                        Element.of("displayname-required", Jitsi.NAMESPACE)
+                        Element.of("displayname-required", JitsiProtocolConstants.NAMESPACE)
                                 .attribute("lobby", "true")
                                 .build())
                 : new StanzaError(
                         error.type(),
                         error.condition(),
                         "wait in the lobby until a moderator admits you",
-                        Element.of("lobbyroom", Jitsi.NAMESPACE)
+                        Element.of("lobbyroom", JitsiProtocolConstants.NAMESPACE)
                                 .text(waiting.toString())
                                 .build());
     }

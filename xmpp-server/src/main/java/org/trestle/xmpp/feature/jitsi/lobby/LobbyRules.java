@@ -1,7 +1,7 @@
 package org.trestle.xmpp.feature.jitsi.lobby;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
@@ -16,7 +16,9 @@ record LobbyRules(LobbyService lobby) implements RoomRules {
     @Override
     public @Nullable StanzaError checkCreation(BareJid room, Jid creator) {
         BareJid meeting = lobby.meeting(room);
-        return meeting != null && lobby.meetings().rooms().isMembersOnly(meeting) ? null : Jitsi.CREATION_RESTRICTED;
+        return meeting != null && lobby.meetings().rooms().isMembersOnly(meeting)
+                ? null
+                : JitsiProtocolConstants.CREATION_RESTRICTED;
     }
 
     @Override

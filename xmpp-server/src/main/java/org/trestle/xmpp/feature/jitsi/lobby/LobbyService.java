@@ -3,11 +3,11 @@ package org.trestle.xmpp.feature.jitsi.lobby;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
+import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.jitsi.Json;
-import org.trestle.xmpp.feature.jitsi.Meetings;
 import org.trestle.xmpp.feature.jitsi.breakout.BreakoutService;
 import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadataService;
 import org.trestle.xmpp.feature.muc.model.Occupant;
@@ -20,7 +20,7 @@ import org.trestle.xmpp.xml.Element;
 public final class LobbyService implements JitsiService {
     private final RoomMetadataService metadata;
     private final BreakoutService breakout;
-    private @Nullable Meetings meetings;
+    private @Nullable JitsiServiceContext meetings;
 
     public LobbyService(RoomMetadataService metadata, BreakoutService breakout) {
         this.metadata = metadata;
@@ -38,7 +38,7 @@ public final class LobbyService implements JitsiService {
     }
 
     @Override
-    public void start(Meetings all) {
+    public void start(JitsiServiceContext all) {
         meetings = all;
         all.rooms().listen(new RoomListener() {
             @Override
@@ -58,7 +58,7 @@ public final class LobbyService implements JitsiService {
         });
     }
 
-    Meetings meetings() {
+    JitsiServiceContext meetings() {
         return Objects.requireNonNull(meetings);
     }
 
@@ -98,7 +98,7 @@ public final class LobbyService implements JitsiService {
             json.writeStringField("type", "lobby-notify");
             json.writeStringField("event", event);
             json.writeStringField("value", lobby + "/" + occupant.nick());
-            json.writeStringField("name", Jitsi.displayName(occupant));
+            json.writeStringField("name", JitsiProtocolConstants.displayName(occupant));
         });
     }
 

@@ -7,10 +7,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
+import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
-import org.trestle.xmpp.feature.jitsi.MeetingRequest;
-import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.jitsi.ParticipantServiceRequest;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -37,7 +37,7 @@ public final class RoomMetadataService implements JitsiService {
             "translation",
             "visitorsEnabled");
 
-    private @Nullable Meetings meetings;
+    private @Nullable JitsiServiceContext meetings;
     private @Nullable JsonMeetingData data;
 
     @Override
@@ -51,7 +51,7 @@ public final class RoomMetadataService implements JitsiService {
     }
 
     @Override
-    public void start(Meetings all) {
+    public void start(JitsiServiceContext all) {
         meetings = all;
         data = all.json("metadata", (room, before, after) -> {
             if (!after.isEmpty()) {
@@ -72,11 +72,11 @@ public final class RoomMetadataService implements JitsiService {
 
     @Override
     public RoomRules inMeetings() {
-        return new MetadataJoinRules(this, Objects.requireNonNull(meetings), data());
+        return new MetadataOnJoinSender(this, Objects.requireNonNull(meetings), data());
     }
 
     @Override
-    public void handle(MeetingRequest request) {
+    public void handle(ParticipantServiceRequest request) {
         Map<String, @Nullable Object> update = request.element().name().equals(TYPE)
                 ? Json.read(request.element().text())
                 : null;

@@ -2,9 +2,9 @@ package org.trestle.xmpp.feature.jitsi.permissions;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
-import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Role;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
@@ -42,9 +42,9 @@ public final class PermissionsService implements JitsiService, RoomRules {
             SUBTITLES);
 
     private static Element granted(String... names) {
-        Element.Builder all = Element.of(ELEMENT, Jitsi.NAMESPACE);
+        Element.Builder all = Element.of(ELEMENT, JitsiProtocolConstants.NAMESPACE);
         for (String each : names) {
-            all.child(Element.of("p", Jitsi.NAMESPACE)
+            all.child(Element.of("p", JitsiProtocolConstants.NAMESPACE)
                     .attribute("name", each)
                     .attribute("val", "true")
                     .build());
@@ -63,7 +63,7 @@ public final class PermissionsService implements JitsiService, RoomRules {
     }
 
     @Override
-    public void start(Meetings meetings) {}
+    public void start(JitsiServiceContext meetings) {}
 
     @Override
     public RoomRules inMeetings() {
@@ -71,7 +71,7 @@ public final class PermissionsService implements JitsiService, RoomRules {
     }
 
     private static @Nullable Element ofToken(Occupant occupant) {
-        return Payload.of(occupant.presence()).child(ELEMENT, Jitsi.NAMESPACE);
+        return Payload.of(occupant.presence()).child(ELEMENT, JitsiProtocolConstants.NAMESPACE);
     }
 
     /** Returns the error if the occupant lacks the permission, and otherwise null. */

@@ -4,12 +4,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
+import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
-import org.trestle.xmpp.feature.jitsi.MeetingRequest;
-import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.jitsi.ParticipantServiceRequest;
 import org.trestle.xmpp.feature.jitsi.polls.Poll.Voter;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.RoomListener;
@@ -28,7 +28,7 @@ public final class PollService implements JitsiService {
     /** The maximum length of one message, which all participants receive. */
     private static final int MAX_MESSAGE_CHARS = 4000;
 
-    private @Nullable Meetings meetings;
+    private @Nullable JitsiServiceContext meetings;
     private @Nullable JsonMeetingData data;
 
     @Override
@@ -42,7 +42,7 @@ public final class PollService implements JitsiService {
     }
 
     @Override
-    public void start(Meetings all) {
+    public void start(JitsiServiceContext all) {
         meetings = all;
         data = all.json("polls", (room, before, after) -> {
             if (after.get(LAST) instanceof Map<?, ?> last) {
@@ -60,7 +60,7 @@ public final class PollService implements JitsiService {
     }
 
     private static boolean isParticipant(Occupant occupant) {
-        return !occupant.nick().equals(Jitsi.FOCUS_NICK);
+        return !occupant.nick().equals(JitsiProtocolConstants.FOCUS_NICK);
     }
 
     private JsonMeetingData data() {
@@ -89,7 +89,7 @@ public final class PollService implements JitsiService {
     }
 
     @Override
-    public void handle(MeetingRequest request) {
+    public void handle(ParticipantServiceRequest request) {
         String text = request.element().text();
         boolean fits = request.element().name().equals("json-message") && text.length() <= MAX_MESSAGE_CHARS;
         Map<String, @Nullable Object> payload = fits ? Json.read(text) : null;
@@ -106,7 +106,7 @@ public final class PollService implements JitsiService {
         }
     }
 
-    private void create(MeetingRequest request, Map<String, @Nullable Object> payload, String id) {
+    private void create(ParticipantServiceRequest request, Map<String, @Nullable Object> payload, String id) {
         Poll poll = Poll.of(payload, id, voter(request));
         if (poll == null) {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, "a poll must have a question and named answers"));
@@ -118,7 +118,7 @@ public final class PollService implements JitsiService {
         }
     }
 
-    private void answer(MeetingRequest request, Map<String, @Nullable Object> payload, String id) {
+    private void answer(ParticipantServiceRequest request, Map<String, @Nullable Object> payload, String id) {
         Poll poll = poll(data().get(request.room()), id);
         if (poll == null) {
             request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "there is no such poll"));
@@ -159,7 +159,7 @@ public final class PollService implements JitsiService {
         stored.put(LAST, last);
     }
 
-    private static Voter voter(MeetingRequest request) {
-        return new Voter(request.sender().nick(), Jitsi.displayName(request.sender()));
+    private static Voter voter(ParticipantServiceRequest request) {
+        return new Voter(request.sender().nick(), JitsiProtocolConstants.displayName(request.sender()));
     }
 }

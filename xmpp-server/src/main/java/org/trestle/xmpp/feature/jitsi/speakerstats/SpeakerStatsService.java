@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
+import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
-import org.trestle.xmpp.feature.jitsi.MeetingRequest;
-import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.jitsi.ParticipantServiceRequest;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.RoomListener;
 import org.trestle.xmpp.jid.BareJid;
@@ -25,7 +25,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 public final class SpeakerStatsService implements JitsiService {
     private static final String TYPE = "speakerstats";
 
-    private @Nullable Meetings meetings;
+    private @Nullable JitsiServiceContext meetings;
     private @Nullable JsonMeetingData data;
 
     @Override
@@ -39,13 +39,13 @@ public final class SpeakerStatsService implements JitsiService {
     }
 
     @Override
-    public void start(Meetings all) {
+    public void start(JitsiServiceContext all) {
         meetings = all;
         data = all.json("speaker-stats", (room, before, after) -> {});
         all.rooms().listen(new RoomListener() {
             @Override
             public void onJoined(BareJid room, Occupant occupant, boolean isHere) {
-                if (isHere && !occupant.nick().equals(Jitsi.FOCUS_NICK)) {
+                if (isHere && !occupant.nick().equals(JitsiProtocolConstants.FOCUS_NICK)) {
                     sendState(room, occupant);
                 }
             }
@@ -76,7 +76,7 @@ public final class SpeakerStatsService implements JitsiService {
     }
 
     @Override
-    public void handle(MeetingRequest request) {
+    public void handle(ParticipantServiceRequest request) {
         if (request.element().name().equals("faceLandmarks")) {
             return; // Ignore reports of facial expressions; clients work without them.
         }
@@ -90,7 +90,7 @@ public final class SpeakerStatsService implements JitsiService {
         request.reportFailure(data().chargedTo(request).change(request.room(), stored -> {
             silence(stored, now);
             SpeakerTime.of(stored, nick)
-                    .withName(Jitsi.displayName(request.sender()))
+                    .withName(JitsiProtocolConstants.displayName(request.sender()))
                     .since(silent ? 0 : now)
                     .put(stored, nick);
         }));

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
@@ -38,7 +38,7 @@ final class StoredRoomArchive {
     private final RoomQuery query;
     private final RoomArchive archive;
     private final RoomQuery.Reader reader;
-    private final ArchiveName name;
+    private final ArchiveIdentifier name;
 
     /** @throws RoomException if the requester may not read the archive */
     StoredRoomArchive(RoomQuery query) throws RoomException {

@@ -17,7 +17,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Decides when a room join is processed. Every join must first be admitted by {@link JoinAdmission}. In a large room,
+ * Decides when a room join is processed. Every join must first be admitted by {@link ConcurrentJoinLimiter}. In a large room,
  * it is then delayed briefly so that it is committed together with other joins.
  */
 public final class JoinScheduler {
@@ -45,7 +45,7 @@ public final class JoinScheduler {
     private final RoomStore store;
     private final RoomBatcher deliveries;
     private final Timers timers;
-    private final JoinAdmission admission;
+    private final ConcurrentJoinLimiter admission;
 
     /**
      * Creates the scheduler.
@@ -56,7 +56,8 @@ public final class JoinScheduler {
         this.store = store;
         this.deliveries = deliveries;
         this.timers = timers;
-        this.admission = new JoinAdmission(JoinAdmission.Limits.ofThisNode(), this::occupants, timers::nanos, registry);
+        this.admission = new ConcurrentJoinLimiter(
+                ConcurrentJoinLimiter.Limits.ofThisNode(), this::occupants, timers::nanos, registry);
     }
 
     private int occupants(BareJid room) {

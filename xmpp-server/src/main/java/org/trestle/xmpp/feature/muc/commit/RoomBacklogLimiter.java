@@ -4,10 +4,10 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.stanza.Presence;
@@ -32,7 +32,7 @@ public final class RoomBacklogLimiter {
     private static final int GUARANTEED_LEAVING_BYTES = 64 << 10;
     private static final int BACKPRESSURE_SENDER_BYTES = 256 << 10;
 
-    private final Budget budget;
+    private final ResourceBudget budget;
     private final Map<String, Long> senders = new ConcurrentHashMap<>();
 
     public RoomBacklogLimiter(MeterRegistry registry) {
@@ -40,7 +40,7 @@ public final class RoomBacklogLimiter {
     }
 
     RoomBacklogLimiter(long limit, MeterRegistry registry) {
-        this.budget = new Budget(Resource.ROOM_REQUESTS, limit, registry);
+        this.budget = new ResourceBudget(LimitedResource.ROOM_REQUESTS, limit, registry);
     }
 
     /**

@@ -15,10 +15,10 @@ import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.feature.muc.delivery.RoomBatcher;
 import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.feature.muc.store.QuotaCheckingRoomWriter;
 import org.trestle.xmpp.feature.muc.store.RoomLog;
-import org.trestle.xmpp.feature.muc.store.RoomWriter;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.policy.CommitErrors;
+import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
@@ -56,13 +56,17 @@ public final class RoomCommitter {
     private final RoomLog log;
     private final StanzaRouter router;
     private final RoomBatcher batcher;
-    private final RoomWriter writer;
+    private final QuotaCheckingRoomWriter writer;
     private final RoomBacklogLimiter backlog;
     private final Map<String, CompletableFuture<Void>> pendingBySender = new ConcurrentHashMap<>();
     private final AtomicInteger inFlight = new AtomicInteger();
 
     public RoomCommitter(
-            RoomLog log, StanzaRouter router, RoomBatcher batcher, RoomWriter writer, RoomBacklogLimiter backlog) {
+            RoomLog log,
+            StanzaRouter router,
+            RoomBatcher batcher,
+            QuotaCheckingRoomWriter writer,
+            RoomBacklogLimiter backlog) {
         this.writer = writer;
         this.backlog = backlog;
         this.log = log;
@@ -170,7 +174,8 @@ public final class RoomCommitter {
                 refuse(
                         stanza,
                         sender,
-                        new RoomException(CommitErrors.error(failed, "the cluster did not answer; try again")));
+                        new RoomException(
+                                CommitFailureStanzaErrors.error(failed, "the cluster did not answer; try again")));
                 completed.complete(null);
             } else if (outcome.applied()) {
                 done.run();
@@ -290,7 +295,8 @@ public final class RoomCommitter {
             if (failed != null) {
                 RoomException error = failed instanceof RoomException refused
                         ? refused
-                        : new RoomException(CommitErrors.error(failed, "the cluster did not answer; try again"));
+                        : new RoomException(
+                                CommitFailureStanzaErrors.error(failed, "the cluster did not answer; try again"));
                 sender.onLoop(() -> refuse(stanza, sender, error));
             }
         });

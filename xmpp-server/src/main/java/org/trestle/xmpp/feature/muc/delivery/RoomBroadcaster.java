@@ -11,12 +11,11 @@ import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.feature.muc.delivery.RoomDelivery.StanzaFactory;
 import org.trestle.xmpp.feature.muc.delivery.RoomDelivery.Urgency;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
-import org.trestle.xmpp.feature.muc.model.EventOrigin;
-import org.trestle.xmpp.feature.muc.model.EventRow;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.MucElements;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.OccupantPresenceCache;
+import org.trestle.xmpp.feature.muc.model.ReplicatedRoomEventBatch;
 import org.trestle.xmpp.feature.muc.model.Role;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
@@ -26,6 +25,7 @@ import org.trestle.xmpp.feature.muc.model.RoomEvent.Left;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.PresenceChanged;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.Reason;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.Reconfigured;
+import org.trestle.xmpp.feature.muc.model.RoomEventSourceStanza;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.feature.muc.store.RoomHistory;
@@ -83,8 +83,8 @@ public final class RoomBroadcaster {
 
     private void broadcastEvents(LiveRoom live, Row row) {
         delivery.entry(row.version());
-        EventRow broadcastEvents = EventRow.decode(row.value());
-        EventOrigin origin = broadcastEvents.origin();
+        ReplicatedRoomEventBatch broadcastEvents = ReplicatedRoomEventBatch.decode(row.value());
+        RoomEventSourceStanza origin = broadcastEvents.origin();
         for (RoomEvent event : broadcastEvents.events()) {
             delivery.nextEvent();
             if (event instanceof GroupMessage groupMessage) {
@@ -168,7 +168,7 @@ public final class RoomBroadcaster {
      * Sends a joining occupant the presence of the others, its self-presence, the history and the subject, in that
      * order (XEP-0045 7.2).
      */
-    private void joined(LiveRoom live, Joined joined, EventOrigin origin) {
+    private void joined(LiveRoom live, Joined joined, RoomEventSourceStanza origin) {
         live.admit(joined.session());
         Occupant occupant = live.occupantOf(joined.session());
         Room room = live.room();
@@ -205,7 +205,7 @@ public final class RoomBroadcaster {
         store.listeners(each -> each.onJoined(live.address(), occupant, endpoints.get(occupant.session()) != null));
     }
 
-    private void changed(LiveRoom live, PresenceChanged changed, EventOrigin origin) {
+    private void changed(LiveRoom live, PresenceChanged changed, RoomEventSourceStanza origin) {
         Occupant occupant = live.byNickname(changed.nick());
         if (occupant != null) {
             StanzaFactory presenceFactory = present(live, occupant, changed.codes(), changed.reason());
@@ -326,7 +326,7 @@ public final class RoomBroadcaster {
                 Presence.Type.AVAILABLE);
     }
 
-    private void left(LiveRoom live, Left left, EventOrigin origin) {
+    private void left(LiveRoom live, Left left, RoomEventSourceStanza origin) {
         Room room = live.room();
         Element more = left.extraXml().isEmpty() ? null : Element.parse(left.extraXml());
         boolean leaves = left.newNick().isEmpty();

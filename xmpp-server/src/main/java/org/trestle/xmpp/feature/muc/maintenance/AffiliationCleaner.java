@@ -13,7 +13,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomUpdate;
 import org.trestle.xmpp.jid.BareJid;
@@ -47,7 +47,7 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
         CompletionStage<Void> steps = CompletableFuture.completedFuture(null);
         for (Row row : tables.rows(RoomStore.ROOMS)) {
             Room stored = Room.decode(row);
-            String creator = RoomCostModel.creator(tables, row.key(), stored);
+            String creator = RoomMemoryQuotaCalculator.creator(tables, row.key(), stored);
             if (stored.config().persistent()
                     && creator != null
                     && !creator.equals(row.key())
@@ -77,7 +77,7 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
     private CompletionStage<Void> chargeToItself(String address) {
         Change.Builder change = Change.of();
         BareJid room = BareJid.of(address);
-        RoomCostModel.setCreator(change, room, room);
+        RoomMemoryQuotaCalculator.setCreator(change, room, room);
         return tables.commit(change.build()).thenAccept(outcome -> {});
     }
 

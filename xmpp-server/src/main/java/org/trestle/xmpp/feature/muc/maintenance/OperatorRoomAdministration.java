@@ -16,9 +16,9 @@ import org.trestle.cluster.state.StateHeapEstimator;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomConfig;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel;
+import org.trestle.xmpp.feature.muc.store.BatchedRoomDeleter;
 import org.trestle.xmpp.feature.muc.store.RoomLimits;
-import org.trestle.xmpp.feature.muc.store.RoomRemoval;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.jid.BareJid;
 
@@ -112,7 +112,7 @@ public record OperatorRoomAdministration(Tables tables) {
     }
 
     private Summary summary(String address, Room room, long bytes, int occupants) {
-        String creator = RoomCostModel.creator(tables, address, room);
+        String creator = RoomMemoryQuotaCalculator.creator(tables, address, room);
         return new Summary(
                 address,
                 room.config().name(),
@@ -126,7 +126,7 @@ public record OperatorRoomAdministration(Tables tables) {
         List<Part> parts = new ArrayList<>();
         for (String table : tables.names()) {
             if (RoomStore.isRoomTable(table)) {
-                List<Row> rows = RoomRemoval.rows(tables, table, address);
+                List<Row> rows = BatchedRoomDeleter.rows(tables, table, address);
                 if (!rows.isEmpty()) {
                     parts.add(new Part(
                             table,
@@ -148,7 +148,7 @@ public record OperatorRoomAdministration(Tables tables) {
         List<Part> parts = parts(address);
         Room room = Room.decode(row);
         RoomConfig config = room.config();
-        List<Occupant> occupants = RoomRemoval.occupants(tables, address);
+        List<Occupant> occupants = BatchedRoomDeleter.occupants(tables, address);
         int limit = RoomLimits.maxOccupants(tables);
         return new Details(
                 summary(address, room, parts.stream().mapToLong(Part::bytes).sum(), occupants.size()),
@@ -173,17 +173,17 @@ public record OperatorRoomAdministration(Tables tables) {
      */
     public @Nullable Change nextDestructionStep(BareJid jid, String identity, @Nullable String reason) {
         String address = jid.toString();
-        String notice = RoomRemoval.notice(reason, null).toString();
+        String notice = BatchedRoomDeleter.notice(reason, null).toString();
         Row row = tables.get(RoomStore.ROOMS, address);
         if (row == null) {
-            return RoomRemoval.remains(tables, address, notice);
+            return BatchedRoomDeleter.remains(tables, address, notice);
         }
         if (!Room.decode(row).identity().equals(identity)) {
             return null;
         }
         Change.Builder change = Change.of().delete(RoomStore.ROOMS, address, row.version());
-        RoomRemoval.deleteRows(change, RoomRemoval.dependentRows(tables, address));
-        RoomRemoval.evict(change, address, RoomRemoval.occupants(tables, address), notice);
+        BatchedRoomDeleter.deleteRows(change, BatchedRoomDeleter.dependentRows(tables, address));
+        BatchedRoomDeleter.evict(change, address, BatchedRoomDeleter.occupants(tables, address), notice);
         return change.build();
     }
 

@@ -18,7 +18,7 @@ import org.trestle.xmpp.feature.muc.model.MucElements;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomConfig;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
-import org.trestle.xmpp.feature.muc.model.RoomPrivacy;
+import org.trestle.xmpp.feature.muc.model.RoomPrivacySettings;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
 import org.trestle.xmpp.feature.muc.store.RoomArchive;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
@@ -51,7 +51,7 @@ public final class PersistentRoomImporter {
      *
      * @throws IllegalArgumentException if the room exceeds a limit or has an unknown setting
      */
-    public Room newRoom(RoomConfig config, RoomPrivacy privacy, Map<String, Affiliation> affiliations) {
+    public Room newRoom(RoomConfig config, RoomPrivacySettings privacy, Map<String, Affiliation> affiliations) {
         if (Stream.of(config.name(), config.description(), config.language(), config.password())
                 .anyMatch(text -> text.length() > MAX_TEXT_CHARS || !XmlWriter.isLegal(text))) {
             throw new IllegalArgumentException(
@@ -60,7 +60,7 @@ public final class PersistentRoomImporter {
         if (affiliations.size() > Room.MAX_AFFILIATIONS) {
             throw new IllegalArgumentException("a room has at most " + Room.MAX_AFFILIATIONS + " affiliations");
         }
-        if (!RoomPrivacy.PRIVATE_MESSAGE_OPTIONS.contains(privacy.privateMessages())) {
+        if (!RoomPrivacySettings.PRIVATE_MESSAGE_OPTIONS.contains(privacy.privateMessages())) {
             throw new IllegalArgumentException("the setting for private messages is unknown");
         }
         byte[] salt = new byte[SALT_BYTES];

@@ -6,10 +6,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.budget.TaskMonitor;
-import org.trestle.store.ArchiveName;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.StoreWrite;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.muc.model.Room;
@@ -28,19 +28,19 @@ public final class RoomArchiveCleaner {
 
     private final FeatureServices services;
     private final RoomStore rooms;
-    private final TaskMonitor monitor;
-    private final Set<ArchiveName> ended = ConcurrentHashMap.newKeySet();
+    private final BackgroundTaskHealth monitor;
+    private final Set<ArchiveIdentifier> ended = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private volatile boolean closed;
 
     public RoomArchiveCleaner(FeatureServices services, RoomStore rooms) {
         this.services = services;
         this.rooms = rooms;
-        this.monitor = new TaskMonitor("room-archive-cleanup", services.registry());
+        this.monitor = new BackgroundTaskHealth("room-archive-cleanup", services.registry());
     }
 
-    public Subscription start() {
-        Subscription watch = services.cluster().tables().watch(RoomStore.ROOMS, this::onRoomChanged);
+    public ListenerRegistration start() {
+        ListenerRegistration watch = services.cluster().tables().watch(RoomStore.ROOMS, this::onRoomChanged);
         return () -> {
             closed = true;
             watch.close();
@@ -80,7 +80,7 @@ public final class RoomArchiveCleaner {
             return;
         }
         ended.removeIf(archive -> exists(archive) || !services.store().isAvailable());
-        List<ArchiveName> batch = ended.stream().limit(MAX_BATCH_ARCHIVES).toList();
+        List<ArchiveIdentifier> batch = ended.stream().limit(MAX_BATCH_ARCHIVES).toList();
         if (batch.isEmpty()) {
             next(DELAY);
             return;
@@ -100,7 +100,7 @@ public final class RoomArchiveCleaner {
         schedule(delay);
     }
 
-    private boolean exists(ArchiveName archive) {
+    private boolean exists(ArchiveIdentifier archive) {
         Row row = services.cluster().tables().get(RoomStore.ROOMS, archive.owner());
         return row != null && RoomArchive.nameOf(row.key(), Room.decode(row)).equals(archive);
     }

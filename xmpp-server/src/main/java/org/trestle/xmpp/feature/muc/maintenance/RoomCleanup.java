@@ -15,21 +15,21 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
-import org.trestle.xmpp.feature.muc.model.EventRow;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
+import org.trestle.xmpp.feature.muc.model.ReplicatedRoomEventBatch;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
+import org.trestle.xmpp.feature.muc.store.BatchedRoomDeleter;
+import org.trestle.xmpp.feature.muc.store.QuotaCheckingRoomWriter;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel;
 import org.trestle.xmpp.feature.muc.store.RoomMemoryAccounting;
-import org.trestle.xmpp.feature.muc.store.RoomRemoval;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomUpdate;
-import org.trestle.xmpp.feature.muc.store.RoomWriter;
 import org.trestle.xmpp.jid.BareJid;
 
 /**
@@ -43,16 +43,17 @@ public final class RoomCleanup implements AutoCloseable {
     private static final int MAX_BYTES_PER_STEP = 512 << 10;
     private static final Duration CONFLICT_DELAY = Duration.ofMillis(200);
     private static final Duration FAILURE_DELAY = Duration.ofSeconds(2);
-    private static final String PLAIN_NOTICE = RoomRemoval.notice(null, null).toString();
+    private static final String PLAIN_NOTICE =
+            BatchedRoomDeleter.notice(null, null).toString();
 
     private final Cluster cluster;
     private final Tables tables;
     private final RoomStore store;
     private final RoomMemoryAccounting ledger;
-    private final RoomWriter writer;
+    private final QuotaCheckingRoomWriter writer;
     private final Accounts accounts;
     private final Timers timers;
-    private final TaskMonitor monitor;
+    private final BackgroundTaskHealth monitor;
 
     /** Guards {@link #queue}, {@link #running} and {@link #failed}. */
     private final Object lock = new Object();
@@ -69,7 +70,8 @@ public final class RoomCleanup implements AutoCloseable {
 
     private volatile boolean closed;
 
-    public RoomCleanup(FeatureServices services, RoomStore store, RoomMemoryAccounting ledger, RoomWriter writer) {
+    public RoomCleanup(
+            FeatureServices services, RoomStore store, RoomMemoryAccounting ledger, QuotaCheckingRoomWriter writer) {
         this.cluster = services.cluster();
         this.tables = cluster.tables();
         this.store = store;
@@ -77,7 +79,7 @@ public final class RoomCleanup implements AutoCloseable {
         this.writer = writer;
         this.accounts = services.accounts();
         this.timers = services.timers();
-        this.monitor = new TaskMonitor("room-cleanup", services.registry());
+        this.monitor = new BackgroundTaskHealth("room-cleanup", services.registry());
     }
 
     /**
@@ -89,7 +91,9 @@ public final class RoomCleanup implements AutoCloseable {
             return;
         }
         if (!live.occupants().isEmpty()
-                && EventRow.decode(events.value()).events().stream().findFirst().orElse(null)
+                && ReplicatedRoomEventBatch.decode(events.value()).events().stream()
+                                .findFirst()
+                                .orElse(null)
                         instanceof RoomEvent.Left went
                 && !went.extraXml().isEmpty()) {
             live.destroyNotice(went.extraXml());
@@ -221,7 +225,7 @@ public final class RoomCleanup implements AutoCloseable {
         LiveRoom live = store.find(address);
         if (tables.get(RoomStore.ROOMS, address) == null) {
             String notice = live == null ? null : live.destroyNotice();
-            return RoomRemoval.remains(tables, address, notice == null ? PLAIN_NOTICE : notice);
+            return BatchedRoomDeleter.remains(tables, address, notice == null ? PLAIN_NOTICE : notice);
         }
         Room room = live == null ? null : live.room();
         if (live == null || room == null) {
@@ -243,13 +247,14 @@ public final class RoomCleanup implements AutoCloseable {
         }
         List<Row> names = new ArrayList<>(tables.rows(ReservedNicknames.TABLE, address + "/"));
         names.removeIf(row -> !isEndedAnonymous(row.key().substring(address.length() + 1)));
-        if (RoomRemoval.deleteRows(change, names) > 0) {
+        if (BatchedRoomDeleter.deleteRows(change, names) > 0) {
             return change.build();
         }
         Row events = tables.get(RoomStore.EVENTS, address + "/" + RoomStore.TRANSIENT_SUFFIX);
-        return events == null || events.value().length <= RoomCostModel.MAX_STORED_EVENT_BYTES
+        return events == null || events.value().length <= RoomMemoryQuotaCalculator.MAX_STORED_EVENT_BYTES
                 ? null
-                : change.put(events.table(), events.key(), RoomWriter.NO_EVENTS).build();
+                : change.put(events.table(), events.key(), QuotaCheckingRoomWriter.NO_EVENTS)
+                        .build();
     }
 
     /**
@@ -267,7 +272,7 @@ public final class RoomCleanup implements AutoCloseable {
     }
 
     private boolean belongsToAnAccount(String address, Room room) {
-        String creator = RoomCostModel.creator(tables, address, null);
+        String creator = RoomMemoryQuotaCalculator.creator(tables, address, null);
         return (creator != null && !accounts.isAnonymous(creator))
                 || room.affiliations().entrySet().stream()
                         .anyMatch(each -> each.getValue() == Affiliation.OWNER

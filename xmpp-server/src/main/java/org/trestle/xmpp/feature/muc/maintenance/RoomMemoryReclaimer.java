@@ -13,24 +13,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.FeatureServices;
-import org.trestle.xmpp.feature.muc.model.EventOrigin;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.model.RoomEventSourceStanza;
 import org.trestle.xmpp.feature.muc.protocol.RoomPresenceHandler;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel.Charge;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel.Kind;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel.Payer;
+import org.trestle.xmpp.feature.muc.store.BatchedRoomDeleter;
+import org.trestle.xmpp.feature.muc.store.QuotaCheckingRoomWriter;
 import org.trestle.xmpp.feature.muc.store.RoomMemoryAccounting;
 import org.trestle.xmpp.feature.muc.store.RoomMemoryAccounting.RowId;
 import org.trestle.xmpp.feature.muc.store.RoomMemoryPool;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator.Charge;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator.Kind;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator.Payer;
 import org.trestle.xmpp.feature.muc.store.RoomQuota;
-import org.trestle.xmpp.feature.muc.store.RoomRemoval;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
-import org.trestle.xmpp.feature.muc.store.RoomWriter;
 
 /**
  * Frees memory when a {@link RoomMemoryPool}, the room memory for one class of users, is nearly full. It first drops the
@@ -60,8 +60,8 @@ public final class RoomMemoryReclaimer {
     private final RoomMemoryAccounting ledger;
     private final RoomQuota quota;
     private final RoomPresenceHandler presenceHandler;
-    private final RoomWriter writer;
-    private final TaskMonitor monitor;
+    private final QuotaCheckingRoomWriter writer;
+    private final BackgroundTaskHealth monitor;
     private final Set<RoomMemoryPool> scheduled = ConcurrentHashMap.newKeySet();
     private final Set<RoomMemoryPool> idle = ConcurrentHashMap.newKeySet();
 
@@ -71,7 +71,7 @@ public final class RoomMemoryReclaimer {
             RoomMemoryAccounting ledger,
             RoomQuota quota,
             RoomPresenceHandler presenceHandler,
-            RoomWriter writer) {
+            QuotaCheckingRoomWriter writer) {
         this.cluster = services.cluster();
         this.timers = services.timers();
         this.store = store;
@@ -79,7 +79,7 @@ public final class RoomMemoryReclaimer {
         this.quota = quota;
         this.presenceHandler = presenceHandler;
         this.writer = writer;
-        this.monitor = new TaskMonitor("room-shedding", services.registry());
+        this.monitor = new BackgroundTaskHealth("room-shedding", services.registry());
     }
 
     public void reclaim(RoomMemoryPool pool) {
@@ -124,7 +124,8 @@ public final class RoomMemoryReclaimer {
         }
         Map<RowId, Charge> charges = ledger.charges(pool);
         Change.Builder history = Change.of();
-        if (RoomRemoval.deleteRows(history, historyToDrop(charges, used - onePercent * HISTORY_TARGET_PERCENT)) > 0) {
+        if (BatchedRoomDeleter.deleteRows(history, historyToDrop(charges, used - onePercent * HISTORY_TARGET_PERCENT))
+                > 0) {
             quota.recordRefusal(pool);
             return List.of(history.build());
         }
@@ -217,14 +218,15 @@ public final class RoomMemoryReclaimer {
                 Occupant occupant = live.byNickname(id.key().substring(address.length() + 1));
                 Change leave = occupant == null
                         ? null
-                        : presenceHandler.leave(live, occupant.session(), new byte[0], REMOVED, EventOrigin.NONE);
+                        : presenceHandler.leave(
+                                live, occupant.session(), new byte[0], REMOVED, RoomEventSourceStanza.NONE);
                 if (leave != null) {
                     leaves.add(leave);
                 }
             } else if (!room.config().persistent()
                     && live.occupants().stream().allMatch(each -> quota.isTemporary(each.jid()))) {
                 destructions.add(presenceHandler.destroy(
-                        live, room, RoomRemoval.notice("The server is short of memory.", null)));
+                        live, room, BatchedRoomDeleter.notice("The server is short of memory.", null)));
             }
         }
         return leaves.isEmpty() ? destructions : leaves;

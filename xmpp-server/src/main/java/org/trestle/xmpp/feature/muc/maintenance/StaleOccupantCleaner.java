@@ -8,24 +8,24 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
-import org.trestle.xmpp.feature.muc.model.EventOrigin;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.model.RoomEventSourceStanza;
 import org.trestle.xmpp.feature.muc.model.RoomListener;
 import org.trestle.xmpp.feature.muc.protocol.RoomPresenceHandler;
+import org.trestle.xmpp.feature.muc.store.QuotaCheckingRoomWriter;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
-import org.trestle.xmpp.feature.muc.store.RoomWriter;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
@@ -37,7 +37,7 @@ import org.trestle.xmpp.jid.Jid;
  *
  * <p>It also removes occupants who joined through one node while they were being banned through another.
  */
-public final class StaleOccupantCleaner implements Directory.Listener {
+public final class StaleOccupantCleaner implements ClusterSessionDirectory.Listener {
     private static final Duration SCAN_INTERVAL = Duration.ofSeconds(30);
     private static final int SHORT_DELAY_MILLIS = 200;
     private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
@@ -46,11 +46,11 @@ public final class StaleOccupantCleaner implements Directory.Listener {
     private final Cluster cluster;
     private final RoomStore store;
     private final RoomPresenceHandler presenceHandler;
-    private final RoomWriter writer;
+    private final QuotaCheckingRoomWriter writer;
     private final RoomCleanup cleanup;
     private final Timers timers;
     private final Endpoints endpoints;
-    private final TaskMonitor monitor;
+    private final BackgroundTaskHealth monitor;
     private final AtomicBoolean retrying = new AtomicBoolean();
     private volatile Timers.@Nullable Timer next;
     private volatile boolean stopped;
@@ -59,7 +59,7 @@ public final class StaleOccupantCleaner implements Directory.Listener {
             FeatureServices services,
             RoomStore store,
             RoomPresenceHandler presenceHandler,
-            RoomWriter writer,
+            QuotaCheckingRoomWriter writer,
             RoomCleanup cleanup) {
         this.cluster = services.cluster();
         this.store = store;
@@ -68,12 +68,12 @@ public final class StaleOccupantCleaner implements Directory.Listener {
         this.cleanup = cleanup;
         this.timers = services.timers();
         this.endpoints = services.endpoints();
-        this.monitor = new TaskMonitor("room-occupant-removal", services.registry());
+        this.monitor = new BackgroundTaskHealth("room-occupant-removal", services.registry());
     }
 
-    public Subscription start() {
-        Subscription listening = cluster.directory().listen(this);
-        Subscription ofRooms = cluster.tables().watch(RoomStore.ROOMS, (before, after) -> {
+    public ListenerRegistration start() {
+        ListenerRegistration listening = cluster.directory().listen(this);
+        ListenerRegistration ofRooms = cluster.tables().watch(RoomStore.ROOMS, (before, after) -> {
             if (before != null && after != null) {
                 removeUnadmitted(store.at(BareJid.of(after.key())));
             }
@@ -97,7 +97,7 @@ public final class StaleOccupantCleaner implements Directory.Listener {
         });
         // After a restart of all nodes, the stored occupants are stale. Remove them before the first user joins and
         // sees them.
-        Subscription serving = cluster.onServing(now -> {
+        ListenerRegistration serving = cluster.onServing(now -> {
             if (now) {
                 scanSoon();
             }
@@ -134,7 +134,7 @@ public final class StaleOccupantCleaner implements Directory.Listener {
     }
 
     @Override
-    public void unbound(Binding binding, Directory.Cause cause) {
+    public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         ended(binding.session(), binding.node());
     }
 
@@ -149,7 +149,7 @@ public final class StaleOccupantCleaner implements Directory.Listener {
     }
 
     @Override
-    public void detached(ComponentConnectionEntry attachment, Directory.Cause cause) {
+    public void detached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
         ended(attachment.connection(), attachment.node());
     }
 
@@ -217,7 +217,7 @@ public final class StaleOccupantCleaner implements Directory.Listener {
     }
 
     private void remove(LiveRoom live, String session, List<Integer> codes, Runnable retry) {
-        Change change = presenceHandler.leave(live, session, new byte[0], codes, EventOrigin.NONE);
+        Change change = presenceHandler.leave(live, session, new byte[0], codes, RoomEventSourceStanza.NONE);
         if (change != null && cluster.serving()) {
             writer.commit(change).whenComplete((outcome, failed) -> {
                 if (failed != null) {

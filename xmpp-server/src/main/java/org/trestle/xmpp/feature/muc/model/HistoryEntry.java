@@ -63,11 +63,11 @@ public record HistoryEntry(
     }
 
     public byte[] encode() {
-        return encode(EventOrigin.NONE);
+        return encode(RoomEventSourceStanza.NONE);
     }
 
-    /** Encodes the entry as a history row. The encoding is also a valid {@link EventRow}. */
-    public byte[] encode(EventOrigin origin) {
+    /** Encodes the entry as a history row. The encoding is also a valid {@link ReplicatedRoomEventBatch}. */
+    public byte[] encode(RoomEventSourceStanza origin) {
         return RoomEvent.FORMAT.write(out -> {
             RoomEvent.writeAll(List.of(message), out);
             out.writeUTF(sender);
@@ -99,7 +99,7 @@ public record HistoryEntry(
                             ? new Tombstone(in.readLong(), in.readUTF(), decode(VersionedEncoding.bytes(in)))
                             : null);
             if (in.available() > 0) {
-                EventOrigin.read(in);
+                RoomEventSourceStanza.read(in);
             }
             return in.available() > 0 ? entry.withArchiveId(in.readUTF()) : entry;
         });

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
-import org.trestle.xmpp.stanza.ReservedElements;
+import org.trestle.xmpp.stanza.SpoofedElementFilters;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
@@ -33,7 +33,7 @@ public final class MucElements {
 
     /** Returns the content of a stanza to a room without the elements that only the room may add. */
     public static byte[] sanitizedContent(Stanza stanza) {
-        return ReservedElements.ofRoom(Objects.requireNonNull(stanza.to()))
+        return SpoofedElementFilters.ofRoom(Objects.requireNonNull(stanza.to()))
                 .removeFrom(stanza.content())
                 .bytes();
     }

@@ -24,7 +24,7 @@ import org.trestle.xmpp.jid.Jid;
  */
 public record Room(
         RoomConfig config,
-        RoomPrivacy privacy,
+        RoomPrivacySettings privacy,
         Map<String, Affiliation> affiliations,
         boolean locked,
         String salt,
@@ -45,7 +45,7 @@ public record Room(
     /** Creates a room whose {@link #archived} setting has its default value. */
     public Room(
             RoomConfig config,
-            RoomPrivacy privacy,
+            RoomPrivacySettings privacy,
             Map<String, Affiliation> affiliations,
             boolean locked,
             String salt,
@@ -92,7 +92,7 @@ public record Room(
         return new Room(other, privacy, affiliations, false, salt, subject, version, archived);
     }
 
-    public Room with(RoomPrivacy other) {
+    public Room with(RoomPrivacySettings other) {
         return new Room(config, other, affiliations, locked, salt, subject, version, archived);
     }
 
@@ -181,7 +181,8 @@ public record Room(
                 long at = in.readLong();
                 subject = new Subject(nick, in.readNBytes(in.readInt()), at);
             }
-            RoomPrivacy privacy = in.available() > 0 ? RoomPrivacy.read(in) : RoomPrivacy.DEFAULT;
+            RoomPrivacySettings privacy =
+                    in.available() > 0 ? RoomPrivacySettings.read(in) : RoomPrivacySettings.DEFAULT;
             boolean archived = in.available() > 0 ? in.readBoolean() : isArchivedByDefault(config);
             return new Room(config, privacy, affiliations, locked, salt, subject, row.version(), archived);
         });

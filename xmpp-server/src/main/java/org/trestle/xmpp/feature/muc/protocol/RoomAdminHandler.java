@@ -34,10 +34,10 @@ import org.trestle.xmpp.xml.Element;
  */
 final class RoomAdminHandler {
     private final RoomStore store;
-    private final RoomNotices notices;
+    private final InviteAndAffiliationMessages notices;
     private final ReservedNicknames names;
 
-    RoomAdminHandler(RoomStore store, RoomNotices notices, ReservedNicknames names) {
+    RoomAdminHandler(RoomStore store, InviteAndAffiliationMessages notices, ReservedNicknames names) {
         this.store = store;
         this.notices = notices;
         this.names = names;

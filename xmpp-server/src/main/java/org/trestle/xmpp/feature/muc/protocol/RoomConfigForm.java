@@ -12,7 +12,7 @@ import org.trestle.xmpp.feature.muc.model.MucElements;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomConfig;
 import org.trestle.xmpp.feature.muc.model.RoomException;
-import org.trestle.xmpp.feature.muc.model.RoomPrivacy;
+import org.trestle.xmpp.feature.muc.model.RoomPrivacySettings;
 import org.trestle.xmpp.feature.muc.store.RoomLimits;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
@@ -93,24 +93,24 @@ final class RoomConfigForm {
         return DataForm.of(DataForm.Type.FORM, TYPE, "Room configuration", null, fields);
     }
 
-    private static List<Field> fields(RoomPrivacy privacy) {
+    private static List<Field> fields(RoomPrivacySettings privacy) {
         return List.of(
                 Field.of(
                                 Kind.LIST_SINGLE,
                                 FIELD + "allowpm",
                                 "Who may send private messages",
                                 privacy.privateMessages())
-                        .withOptions(options(RoomPrivacy.PRIVATE_MESSAGE_OPTIONS)),
+                        .withOptions(options(RoomPrivacySettings.PRIVATE_MESSAGE_OPTIONS)),
                 multiSelect(
                         "presencebroadcast",
                         "Roles whose presence is broadcast",
                         privacy.broadcastRoles(),
-                        RoomPrivacy.ROLES),
+                        RoomPrivacySettings.ROLES),
                 multiSelect(
                         "getmemberlist",
                         "Who may retrieve the member list of a semi-anonymous room",
                         privacy.memberListReaders(),
-                        RoomPrivacy.MEMBER_LIST_OPTIONS));
+                        RoomPrivacySettings.MEMBER_LIST_OPTIONS));
     }
 
     private static Field multiSelect(String name, String label, List<String> chosen, List<String> all) {
@@ -214,15 +214,15 @@ final class RoomConfigForm {
         return before;
     }
 
-    private static RoomPrivacy privacy(DataForm form, RoomPrivacy previous) throws RoomException {
-        List<String> privateMessages =
-                chosen(form, "allowpm", List.of(previous.privateMessages()), RoomPrivacy.PRIVATE_MESSAGE_OPTIONS);
+    private static RoomPrivacySettings privacy(DataForm form, RoomPrivacySettings previous) throws RoomException {
+        List<String> privateMessages = chosen(
+                form, "allowpm", List.of(previous.privateMessages()), RoomPrivacySettings.PRIVATE_MESSAGE_OPTIONS);
         RoomException.when(
                 privateMessages.size() != 1, Condition.NOT_ACCEPTABLE, FIELD + "allowpm must have exactly one value");
-        return new RoomPrivacy(
+        return new RoomPrivacySettings(
                 privateMessages.get(0),
-                chosen(form, "presencebroadcast", previous.broadcastRoles(), RoomPrivacy.ROLES),
-                chosen(form, "getmemberlist", previous.memberListReaders(), RoomPrivacy.MEMBER_LIST_OPTIONS));
+                chosen(form, "presencebroadcast", previous.broadcastRoles(), RoomPrivacySettings.ROLES),
+                chosen(form, "getmemberlist", previous.memberListReaders(), RoomPrivacySettings.MEMBER_LIST_OPTIONS));
     }
 
     private static List<String> chosen(DataForm form, String name, List<String> before, List<String> all)

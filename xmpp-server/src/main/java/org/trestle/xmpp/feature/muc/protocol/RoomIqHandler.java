@@ -144,7 +144,7 @@ final class RoomIqHandler {
                     return decision.decide(outgoing);
                 },
                 () -> {
-                    outgoing.forEach(each -> router.route(RoomNotices.onBehalfOf(sender, each), null));
+                    outgoing.forEach(each -> router.route(InviteAndAffiliationMessages.onBehalfOf(sender, each), null));
                     reply(iq, sender);
                 });
     }
@@ -187,10 +187,10 @@ final class RoomIqHandler {
         if (iq.isRequest()) {
             RoomException.ifPresent(store.rules(live).checkRequest(live.address(), own, iq));
         }
-        if (AccountRequestForwarder.isForAccount(iq) && receiver.jid().local() != null) {
+        if (OccupantVCardPepForwarder.isForAccount(iq) && receiver.jid().local() != null) {
             // Pass no source to the router. The account's reply is then routed back through the room, instead of being
             // delivered directly to the requester.
-            router.route(AccountRequestForwarder.request(iq, live, own, receiver), null);
+            router.route(OccupantVCardPepForwarder.request(iq, live, own, receiver), null);
             return;
         }
         Iq passed = withoutReporter(iq).withFrom(live.occupantJid(own.nick())).withTo(receiver.jid());
@@ -203,7 +203,7 @@ final class RoomIqHandler {
      * occupant who sent the request.
      */
     void forwardAccountReply(Iq iq, FullJid to) {
-        Iq reply = AccountRequestForwarder.reply(withoutReporter(iq), store.at(to.bareJid()), to.resource());
+        Iq reply = OccupantVCardPepForwarder.reply(withoutReporter(iq), store.at(to.bareJid()), to.resource());
         if (reply != null) {
             router.route(reply, null);
         }

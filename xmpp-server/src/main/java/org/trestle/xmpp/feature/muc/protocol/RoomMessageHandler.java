@@ -10,7 +10,6 @@ import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.archive.ArchiveRules;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
-import org.trestle.xmpp.feature.muc.model.EventOrigin;
 import org.trestle.xmpp.feature.muc.model.HistoryEntry;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.MucElements;
@@ -19,6 +18,7 @@ import org.trestle.xmpp.feature.muc.model.Role;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
+import org.trestle.xmpp.feature.muc.model.RoomEventSourceStanza;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.feature.muc.store.RoomArchive;
@@ -36,10 +36,10 @@ final class RoomMessageHandler {
     private static final String HINTS = "urn:xmpp:hints";
 
     private final RoomStore store;
-    private final RoomNotices notices;
+    private final InviteAndAffiliationMessages notices;
     private final StanzaRouter router;
 
-    RoomMessageHandler(RoomStore store, RoomNotices notices, StanzaRouter router) {
+    RoomMessageHandler(RoomStore store, InviteAndAffiliationMessages notices, StanzaRouter router) {
         this.store = store;
         this.notices = notices;
         this.router = router;
@@ -107,7 +107,7 @@ final class RoomMessageHandler {
                 content,
                 now);
         Change.Builder change = Change.of();
-        EventOrigin origin = new EventOrigin("", "", number);
+        RoomEventSourceStanza origin = new RoomEventSourceStanza("", "", number);
         if (MucElements.isSubject(message)) {
             RoomException.when(
                     sender.role() != Role.MODERATOR && !room.config().allowSubjectChange(),

@@ -11,9 +11,9 @@ import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.Reconfigured;
 import org.trestle.xmpp.feature.muc.model.RoomException;
-import org.trestle.xmpp.feature.muc.model.RoomPrivacy;
+import org.trestle.xmpp.feature.muc.model.RoomPrivacySettings;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomUpdate;
 import org.trestle.xmpp.form.DataForm;
@@ -25,12 +25,15 @@ import org.trestle.xmpp.xml.Element;
 /** Handles owner requests: configuring and destroying a room (XEP-0045 10.1, 10.2, 10.9). */
 final class RoomOwnerHandler {
     private final RoomStore store;
-    private final RoomNotices notices;
+    private final InviteAndAffiliationMessages notices;
     private final RoomPresenceHandler presenceHandler;
     private final RoomAdminHandler adminHandler;
 
     RoomOwnerHandler(
-            RoomStore store, RoomNotices notices, RoomPresenceHandler presenceHandler, RoomAdminHandler adminHandler) {
+            RoomStore store,
+            InviteAndAffiliationMessages notices,
+            RoomPresenceHandler presenceHandler,
+            RoomAdminHandler adminHandler) {
         this.store = store;
         this.notices = notices;
         this.presenceHandler = presenceHandler;
@@ -93,7 +96,7 @@ final class RoomOwnerHandler {
             }
         }
         if (rules.areMeetings()) {
-            now = now.with(now.config().forMeeting()).with(RoomPrivacy.DEFAULT);
+            now = now.with(now.config().forMeeting()).with(RoomPrivacySettings.DEFAULT);
         }
         if (now.config().persistent()
                 && !room.config().persistent()
@@ -111,7 +114,7 @@ final class RoomOwnerHandler {
         Change.Builder change = Change.of();
         if (now.config().persistent() && !before.config().persistent()) {
             store.limits().checkPersistentRooms(live, by);
-            RoomCostModel.setCreator(change, live.address(), by);
+            RoomMemoryQuotaCalculator.setCreator(change, live.address(), by);
         }
         store.put(change, live, now);
         List<RoomEvent> events = new ArrayList<>();

@@ -8,7 +8,6 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
-import org.trestle.xmpp.feature.muc.model.EventOrigin;
 import org.trestle.xmpp.feature.muc.model.HistoryRequest;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.MucElements;
@@ -21,13 +20,14 @@ import org.trestle.xmpp.feature.muc.model.RoomEvent.Joined;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.Left;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.PresenceChanged;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.Reason;
+import org.trestle.xmpp.feature.muc.model.RoomEventSourceStanza;
 import org.trestle.xmpp.feature.muc.model.RoomException;
-import org.trestle.xmpp.feature.muc.model.RoomPrivacy;
+import org.trestle.xmpp.feature.muc.model.RoomPrivacySettings;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
+import org.trestle.xmpp.feature.muc.store.BatchedRoomDeleter;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel;
 import org.trestle.xmpp.feature.muc.store.RoomLimits;
-import org.trestle.xmpp.feature.muc.store.RoomRemoval;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
@@ -71,7 +71,7 @@ public final class RoomPresenceHandler {
             }
         }
         Occupant present = known.with(presenceContent(live, presence));
-        EventOrigin origin = EventOrigin.of(presence, session);
+        RoomEventSourceStanza origin = RoomEventSourceStanza.of(presence, session);
         if (!nick.equals(known.nick())) {
             return rename(live, known, present.withNickname(nick), origin);
         }
@@ -118,7 +118,7 @@ public final class RoomPresenceHandler {
             Change.Builder more = Change.of();
             rules.onCreated(more, live.address(), now);
             if (!rules.areMeetings()) {
-                RoomCostModel.setCreator(more, live.address(), from);
+                RoomMemoryQuotaCalculator.setCreator(more, live.address(), from);
             }
             store.create(change, live, more.build());
             codes = List.of(201);
@@ -166,7 +166,7 @@ public final class RoomPresenceHandler {
                 change,
                 live,
                 List.of(new Joined(session, codes, HistoryRequest.of(x, now))),
-                EventOrigin.of(presence, session));
+                RoomEventSourceStanza.of(presence, session));
         return change.build();
     }
 
@@ -190,7 +190,7 @@ public final class RoomPresenceHandler {
         random.nextBytes(salt);
         return new Room(
                 config,
-                RoomPrivacy.DEFAULT,
+                RoomPrivacySettings.DEFAULT,
                 Map.of(owner.bare().toString(), Affiliation.OWNER),
                 locked,
                 HexFormat.of().formatHex(salt),
@@ -236,7 +236,8 @@ public final class RoomPresenceHandler {
                 "this room is full");
     }
 
-    private Change rename(LiveRoom live, Occupant known, Occupant present, EventOrigin origin) throws RoomException {
+    private Change rename(LiveRoom live, Occupant known, Occupant present, RoomEventSourceStanza origin)
+            throws RoomException {
         Room room = room(live);
         RoomException.ifPresent(store.rules(live).checkNickname(live.address(), present.nick(), known.jid()));
         checkNickname(live, present.nick(), known.jid());
@@ -286,7 +287,7 @@ public final class RoomPresenceHandler {
      * @param content the content of the unavailable presence
      */
     public @Nullable Change leave(
-            LiveRoom live, String session, byte[] content, List<Integer> codes, EventOrigin origin) {
+            LiveRoom live, String session, byte[] content, List<Integer> codes, RoomEventSourceStanza origin) {
         Occupant gone = live.occupantOf(session);
         if (gone == null) {
             return null;
@@ -353,7 +354,7 @@ public final class RoomPresenceHandler {
 
     public void destroy(Change.Builder change, LiveRoom live, Room room, Element more) {
         store.delete(change, live, room);
-        RoomRemoval.evict(change, live.address().toString(), live.occupants(), more.toString());
+        BatchedRoomDeleter.evict(change, live.address().toString(), live.occupants(), more.toString());
     }
 
     public static byte[] subject(String text) {

@@ -13,10 +13,10 @@ import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.feature.muc.commit.JoinScheduler;
 import org.trestle.xmpp.feature.muc.commit.RoomCommitter;
-import org.trestle.xmpp.feature.muc.model.EventOrigin;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.MucElements;
 import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.RoomEventSourceStanza;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
@@ -70,7 +70,7 @@ public final class RoomStanzaDispatcher {
             ReservedNicknames names,
             StanzaRouter router,
             Timers timers) {
-        RoomNotices notices = new RoomNotices(store, extensions);
+        InviteAndAffiliationMessages notices = new InviteAndAffiliationMessages(store, extensions);
         RoomAdminHandler adminHandler = new RoomAdminHandler(store, notices, names);
         RoomOwnerHandler ownerHandler = new RoomOwnerHandler(store, notices, presenceHandler, adminHandler);
         RoomRegistrationHandler registration = new RoomRegistrationHandler(store, names, adminHandler);
@@ -96,7 +96,7 @@ public final class RoomStanzaDispatcher {
     }
 
     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
-        if (stanza instanceof Iq iq && to instanceof FullJid occupant && AccountRequestForwarder.isReply(iq)) {
+        if (stanza instanceof Iq iq && to instanceof FullJid occupant && OccupantVCardPepForwarder.isReply(iq)) {
             queries.forwardAccountReply(iq, occupant);
             return;
         }
@@ -204,7 +204,7 @@ public final class RoomStanzaDispatcher {
 
     private void leave(Stanza stanza, Jid to, Endpoint sender, byte[] content, List<Integer> codes) {
         if (to.bare() instanceof BareJid room) {
-            EventOrigin origin = EventOrigin.of(stanza, sender.id());
+            RoomEventSourceStanza origin = RoomEventSourceStanza.of(stanza, sender.id());
             committer.change(
                     stanza,
                     sender,
@@ -312,6 +312,7 @@ public final class RoomStanzaDispatcher {
                             "a message to all occupants must have the type groupchat");
                     return messageHandler.invite(live, message, x, sender.id(), outgoing);
                 },
-                () -> outgoing.forEach(each -> router.route(RoomNotices.onBehalfOf(sender, each), null)));
+                () -> outgoing.forEach(
+                        each -> router.route(InviteAndAffiliationMessages.onBehalfOf(sender, each), null)));
     }
 }

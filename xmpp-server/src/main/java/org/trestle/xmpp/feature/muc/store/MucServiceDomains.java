@@ -9,8 +9,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.policy.LocalDomains;
 
@@ -37,9 +37,9 @@ public final class MucServiceDomains {
      * Starts watching the replicated tables. {@code onDisabled} is called, on the thread that applies the log, for each
      * domain that stops hosting rooms.
      */
-    public Subscription follow(Consumer<String> onDisabled) {
-        Subscription own = tables.watch(TABLE, (before, after) -> refresh(onDisabled));
-        Subscription ofServer = tables.watch(LocalDomains.TABLE, (before, after) -> refresh(onDisabled));
+    public ListenerRegistration follow(Consumer<String> onDisabled) {
+        ListenerRegistration own = tables.watch(TABLE, (before, after) -> refresh(onDisabled));
+        ListenerRegistration ofServer = tables.watch(LocalDomains.TABLE, (before, after) -> refresh(onDisabled));
         refresh(onDisabled);
         return () -> {
             own.close();

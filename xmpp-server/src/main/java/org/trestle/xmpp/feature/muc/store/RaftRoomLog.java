@@ -3,8 +3,8 @@ package org.trestle.xmpp.feature.muc.store;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
@@ -50,9 +50,9 @@ public final class RaftRoomLog implements RoomLog {
     }
 
     @Override
-    public Subscription follow(BiConsumer<LiveRoom, Row> onEvents, Runnable onIdle) {
-        Subscription idle = tables.onBatchApplied(onIdle);
-        Subscription changes = store.follow(onEvents);
+    public ListenerRegistration follow(BiConsumer<LiveRoom, Row> onEvents, Runnable onIdle) {
+        ListenerRegistration idle = tables.onBatchApplied(onIdle);
+        ListenerRegistration changes = store.follow(onEvents);
         return () -> {
             idle.close();
             changes.close();
@@ -73,9 +73,9 @@ public final class RaftRoomLog implements RoomLog {
                             .delete(RoomStore.ROOMS, RoomStore.roomOf(op.key()), Change.ABSENT)
                             .delete(op.table(), op.key())
                             .build());
-                } else if (op.value().length > RoomCostModel.MAX_STORED_EVENT_BYTES) {
+                } else if (op.value().length > RoomMemoryQuotaCalculator.MAX_STORED_EVENT_BYTES) {
                     tables.commit(Change.of()
-                            .put(op.table(), op.key(), RoomWriter.NO_EVENTS)
+                            .put(op.table(), op.key(), QuotaCheckingRoomWriter.NO_EVENTS)
                             .build());
                 }
             }

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
@@ -28,12 +28,12 @@ public final class RejectedMessages {
 
     private final Tables tables;
     private final Timers timers;
-    private final TaskMonitor monitor;
+    private final BackgroundTaskHealth monitor;
     private final Set<String> keys = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean deleting = new AtomicBoolean();
 
     RejectedMessages(Tables tables, Timers timers, MeterRegistry registry) {
-        this.monitor = new TaskMonitor("room-history-cleanup", registry);
+        this.monitor = new BackgroundTaskHealth("room-history-cleanup", registry);
         this.tables = tables;
         this.timers = timers;
     }

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.ArchiveEntry;
-import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.Store;
 import org.trestle.store.StoreException;
@@ -27,7 +27,7 @@ import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.stanza.Payload;
 
 /**
@@ -53,7 +53,7 @@ public final class RoomArchive {
     private final Tables tables;
     private final Timers timers;
     private final RoomStore rooms;
-    private final TaskMonitor monitor;
+    private final BackgroundTaskHealth monitor;
     private final Map<BareJid, HistoryImport> imports = new ConcurrentHashMap<>();
 
     public RoomArchive(FeatureServices services, RoomStore rooms) {
@@ -61,15 +61,15 @@ public final class RoomArchive {
         this.tables = services.cluster().tables();
         this.timers = services.timers();
         this.rooms = rooms;
-        this.monitor = new TaskMonitor("room-archive", services.registry());
+        this.monitor = new BackgroundTaskHealth("room-archive", services.registry());
     }
 
     /**
      * Returns the name of a room's archive. The name includes the room's unique identity, so a later room at the same
      * address gets a separate archive.
      */
-    public static ArchiveName nameOf(String address, Room room) {
-        return new ArchiveName(address, "room " + room.identity());
+    public static ArchiveIdentifier nameOf(String address, Room room) {
+        return new ArchiveIdentifier(address, "room " + room.identity());
     }
 
     /**
@@ -96,7 +96,10 @@ public final class RoomArchive {
     /** Returns whether the room's messages are archived in the store at present. */
     public boolean isEnabled(LiveRoom live) {
         Room room = live.room();
-        return room != null && room.archived() && isSupported(live) && Setting.ARCHIVES_OFF.get(tables) == null;
+        return room != null
+                && room.archived()
+                && isSupported(live)
+                && ClusterWideSetting.ARCHIVES_OFF.get(tables) == null;
     }
 
     /**

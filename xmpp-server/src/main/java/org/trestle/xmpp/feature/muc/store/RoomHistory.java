@@ -15,7 +15,6 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.feature.muc.model.ArchivedMessage;
-import org.trestle.xmpp.feature.muc.model.EventOrigin;
 import org.trestle.xmpp.feature.muc.model.HistoryEntry;
 import org.trestle.xmpp.feature.muc.model.HistoryRequest;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
@@ -24,6 +23,7 @@ import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Retraction;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
+import org.trestle.xmpp.feature.muc.model.RoomEventSourceStanza;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
@@ -264,7 +264,7 @@ public final class RoomHistory {
                     Condition.ITEM_NOT_FOUND,
                     "this room has no message with this ID");
             HistoryEntry entry = store.archive().add(change, live, new HistoryEntry(notice, "", false, null));
-            store.publishMessage(change, live, entry, EventOrigin.NONE);
+            store.publishMessage(change, live, entry, RoomEventSourceStanza.NONE);
         } else {
             HistoryEntry left = target.stored().with(retraction.tombstone().bytes());
             HistoryEntry.Tombstone tombstone = new HistoryEntry.Tombstone(target.version(), target.id(), left);

@@ -9,7 +9,7 @@ import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
@@ -51,11 +51,11 @@ public final class RoomLimits {
     }
 
     public static int maxOccupants(Tables tables) {
-        return Objects.requireNonNullElse(Setting.ROOM_OCCUPANTS.get(tables), DEFAULT_OCCUPANTS);
+        return Objects.requireNonNullElse(ClusterWideSetting.ROOM_OCCUPANTS.get(tables), DEFAULT_OCCUPANTS);
     }
 
     public static int maxPersistentRooms(Tables tables) {
-        return Objects.requireNonNullElse(Setting.PERSISTENT_ROOMS.get(tables), DEFAULT_PERSISTENT_ROOMS);
+        return Objects.requireNonNullElse(ClusterWideSetting.PERSISTENT_ROOMS.get(tables), DEFAULT_PERSISTENT_ROOMS);
     }
 
     /** Returns whether a JID belongs to an anonymous user or a guest. */

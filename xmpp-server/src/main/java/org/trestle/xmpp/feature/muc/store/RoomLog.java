@@ -3,8 +3,8 @@ package org.trestle.xmpp.feature.muc.store;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
@@ -46,5 +46,5 @@ public interface RoomLog {
      * @param onEvents receives the events of each change, after the room has been updated
      * @param onIdle runs when no further change is ready to be applied
      */
-    Subscription follow(BiConsumer<LiveRoom, Row> onEvents, Runnable onIdle);
+    ListenerRegistration follow(BiConsumer<LiveRoom, Row> onEvents, Runnable onIdle);
 }

@@ -7,16 +7,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.muc.model.HistoryEntry;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Room;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel.Charge;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel.Kind;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel.Payer;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator.Charge;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator.Kind;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator.Payer;
 import org.trestle.xmpp.jid.Jid;
 
 /**
@@ -65,12 +65,12 @@ public final class RoomMemoryAccounting {
 
     private final Tables tables;
     private final RoomStore store;
-    private final RoomCostModel costModel;
+    private final RoomMemoryQuotaCalculator costModel;
     private final Map<String, Entry> rooms = new HashMap<>();
     private final Map<Payer, Usage> payers = new HashMap<>();
     private final Map<RoomMemoryPool, Long> pools = new EnumMap<>(RoomMemoryPool.class);
 
-    public RoomMemoryAccounting(Tables tables, RoomStore store, RoomCostModel costModel) {
+    public RoomMemoryAccounting(Tables tables, RoomStore store, RoomMemoryQuotaCalculator costModel) {
         this.tables = tables;
         this.store = store;
         this.costModel = costModel;
@@ -80,8 +80,8 @@ public final class RoomMemoryAccounting {
      * Starts watching the replicated tables. Must be called after {@link RoomStore#follow}, because this class reads
      * the rooms that {@link RoomStore} has decoded.
      */
-    public Subscription follow() {
-        List<Subscription> watches = new ArrayList<>();
+    public ListenerRegistration follow() {
+        List<ListenerRegistration> watches = new ArrayList<>();
         for (String table : TableCatalog.names()) {
             if (RoomStore.isRoomTable(table)) {
                 watches.add(tables.watch(table, (before, after) -> {
@@ -93,7 +93,7 @@ public final class RoomMemoryAccounting {
                 tables.rows(table).forEach(row -> changed(new RowId(table, row.key())));
             }
         }
-        return () -> watches.forEach(Subscription::close);
+        return () -> watches.forEach(ListenerRegistration::close);
     }
 
     private void changed(RowId id) {
@@ -101,7 +101,7 @@ public final class RoomMemoryAccounting {
             String address = RoomStore.roomOf(id.key());
             Entry entry =
                     rooms.computeIfAbsent(address, absent -> new Entry(payerOf(address), costModel.isMeeting(address)));
-            if (id.table().equals(RoomStore.ROOMS) || id.table().equals(RoomCostModel.CREATORS)) {
+            if (id.table().equals(RoomStore.ROOMS) || id.table().equals(RoomMemoryQuotaCalculator.CREATORS)) {
                 review(address);
             }
             update(address, entry, id);
@@ -167,13 +167,13 @@ public final class RoomMemoryAccounting {
             case RoomStore.EVENTS ->
                 RoomStore.isTransient(row.key())
                         ? new Charge(entry.payer, Kind.OTHER, 0)
-                        : RoomCostModel.history(row.key(), row.value().length, author(address, entry, row));
+                        : RoomMemoryQuotaCalculator.history(row.key(), row.value().length, author(address, entry, row));
             case RoomStore.ROOMS -> {
                 Room room = store.room(address);
-                yield RoomCostModel.room(
+                yield RoomMemoryQuotaCalculator.room(
                         row.key(), row.value(), room != null && room.config().persistent(), entry.payer);
             }
-            default -> RoomCostModel.other(row.key(), row.value(), entry.payer);
+            default -> RoomMemoryQuotaCalculator.other(row.key(), row.value(), entry.payer);
         };
     }
 

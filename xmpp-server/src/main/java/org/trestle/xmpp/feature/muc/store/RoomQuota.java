@@ -13,18 +13,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.RoomException;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel.Charge;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel.Kind;
-import org.trestle.xmpp.feature.muc.store.RoomCostModel.Payer;
 import org.trestle.xmpp.feature.muc.store.RoomMemoryAccounting.Usage;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator.Charge;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator.Kind;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator.Payer;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
@@ -71,7 +71,7 @@ public final class RoomQuota {
 
     private final Cluster cluster;
     private final RoomStore store;
-    private final RoomCostModel costModel;
+    private final RoomMemoryQuotaCalculator costModel;
     private final RoomMemoryAccounting ledger;
     private final Map<RoomMemoryPool, Counter> refusals = new EnumMap<>(RoomMemoryPool.class);
 
@@ -92,7 +92,7 @@ public final class RoomQuota {
     public RoomQuota(
             Cluster cluster,
             RoomStore store,
-            RoomCostModel costModel,
+            RoomMemoryQuotaCalculator costModel,
             RoomMemoryAccounting ledger,
             MeterRegistry registry) {
         this.cluster = cluster;
@@ -100,13 +100,14 @@ public final class RoomQuota {
         this.costModel = costModel;
         this.ledger = ledger;
         for (RoomMemoryPool pool : RoomMemoryPool.values()) {
-            refusals.put(pool, Budget.observe(pool.resource, () -> ledger.used(pool), () -> limit(pool), registry));
+            refusals.put(
+                    pool, ResourceBudget.observe(pool.resource, () -> ledger.used(pool), () -> limit(pool), registry));
         }
     }
 
-    public Subscription follow() {
+    public ListenerRegistration follow() {
         Runnable readLevel = () -> ownShare = cluster.level() >= Cluster.RESOURCE_LIMITS;
-        Subscription members = cluster.tables().watch("cluster", (before, after) -> readLevel.run());
+        ListenerRegistration members = cluster.tables().watch("cluster", (before, after) -> readLevel.run());
         readLevel.run();
         return members;
     }
@@ -116,7 +117,7 @@ public final class RoomQuota {
      * of the other replicated state.
      */
     private long capacity() {
-        long share = cluster.tables().use(Resource.STATE_ROOMS).limit();
+        long share = cluster.tables().use(LimitedResource.STATE_ROOMS).limit();
         // Double the limit until all nodes support resource limits (feature level 5). Before that level, the limit
         // refers to the stored size of the rows. This class counts their heap usage, which is about twice as large.
         return share == 0 ? DEFAULT_CAPACITY_BYTES : ownShare ? share : 2 * share;
@@ -334,18 +335,19 @@ public final class RoomQuota {
             }
             case RoomStore.EVENTS -> {
                 Occupant sender = session == null ? null : store.occupant(room, session);
-                yield RoomCostModel.history(
+                yield RoomMemoryQuotaCalculator.history(
                         op.key(), op.value().length, sender == null ? ledger.payer(room) : payerOf(room, sender));
             }
-            case RoomStore.ROOMS -> RoomCostModel.room(op.key(), op.value(), false, payerAfter(change, room));
-            default -> RoomCostModel.other(op.key(), op.value(), payerAfter(change, room));
+            case RoomStore.ROOMS ->
+                RoomMemoryQuotaCalculator.room(op.key(), op.value(), false, payerAfter(change, room));
+            default -> RoomMemoryQuotaCalculator.other(op.key(), op.value(), payerAfter(change, room));
         };
     }
 
     private Payer payerAfter(Change change, String room) {
         for (Change.Op op : change.ops()) {
             if (!op.delete()
-                    && op.table().equals(RoomCostModel.CREATORS)
+                    && op.table().equals(RoomMemoryQuotaCalculator.CREATORS)
                     && op.key().equals(room)) {
                 return costModel.ofUser(room, Jid.of(new String(op.value(), StandardCharsets.UTF_8)));
             }

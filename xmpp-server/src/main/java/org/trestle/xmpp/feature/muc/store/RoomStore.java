@@ -17,17 +17,17 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.time.Timers;
-import org.trestle.xmpp.feature.muc.model.EventOrigin;
-import org.trestle.xmpp.feature.muc.model.EventRow;
 import org.trestle.xmpp.feature.muc.model.HistoryEntry;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.ReplicatedRoomEventBatch;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
+import org.trestle.xmpp.feature.muc.model.RoomEventSourceStanza;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.model.RoomListener;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
@@ -73,8 +73,8 @@ public final class RoomStore {
      * Starts watching the replicated tables. For each log entry with room events, {@code onEvents} receives the row
      * that contains them. It is called on the thread that applies the log, after the in-memory room has been updated.
      */
-    public Subscription follow(BiConsumer<LiveRoom, Row> onEvents) {
-        List<Subscription> all = List.of(
+    public ListenerRegistration follow(BiConsumer<LiveRoom, Row> onEvents) {
+        List<ListenerRegistration> all = List.of(
                 tables.watch(ROOMS, (before, after) -> reread(key(before, after))),
                 tables.watch(OCCUPANTS, (before, after) -> occupant(key(before, after))),
                 tables.watch(EVENTS, (before, after) -> {
@@ -102,7 +102,7 @@ public final class RoomStore {
         } finally {
             readLock.unlock();
         }
-        return () -> all.forEach(Subscription::close);
+        return () -> all.forEach(ListenerRegistration::close);
     }
 
     /** Records that a history row has been written or deleted. */
@@ -315,7 +315,7 @@ public final class RoomStore {
     public void delete(Change.Builder change, LiveRoom live, Room room) {
         String address = live.address().toString();
         change.delete(ROOMS, address, room.version());
-        RoomRemoval.deleteRows(change, RoomRemoval.dependentRows(tables, address));
+        BatchedRoomDeleter.deleteRows(change, BatchedRoomDeleter.dependentRows(tables, address));
     }
 
     /**
@@ -323,11 +323,12 @@ public final class RoomStore {
      * that are left over from a previous room at the same address are deleted in the same change.
      */
     public void create(Change.Builder change, LiveRoom live, Change more) throws RoomException {
-        List<Row> remains = RoomRemoval.dependentRows(tables, live.address().toString());
+        List<Row> remains =
+                BatchedRoomDeleter.dependentRows(tables, live.address().toString());
         remains.removeIf(row -> more.ops().stream()
                 .anyMatch(op -> op.table().equals(row.table()) && op.key().equals(row.key())));
         RoomException.when(
-                RoomRemoval.deleteRows(change, remains) < remains.size() || live.destroyNotice() != null,
+                BatchedRoomDeleter.deleteRows(change, remains) < remains.size() || live.destroyNotice() != null,
                 Condition.RESOURCE_CONSTRAINT,
                 "the previous room at this address is still being removed; try again");
         more.ops().forEach(op -> change.put(op.table(), op.key(), op.value()));
@@ -346,29 +347,31 @@ public final class RoomStore {
     }
 
     public void publish(Change.Builder change, LiveRoom live, List<RoomEvent> events) {
-        publish(change, live, events, EventOrigin.NONE);
+        publish(change, live, events, RoomEventSourceStanza.NONE);
     }
 
-    public void publish(Change.Builder change, LiveRoom live, List<RoomEvent> events, EventOrigin origin) {
-        change.put(EVENTS, live.address() + "/" + TRANSIENT_SUFFIX, new EventRow(events, origin).encode());
+    public void publish(Change.Builder change, LiveRoom live, List<RoomEvent> events, RoomEventSourceStanza origin) {
+        change.put(
+                EVENTS, live.address() + "/" + TRANSIENT_SUFFIX, new ReplicatedRoomEventBatch(events, origin).encode());
     }
 
     /**
      * Adds a write to {@code change} that broadcasts a message which is stored in the archive but not in the room's
      * history.
      */
-    public void publishArchived(Change.Builder change, LiveRoom live, HistoryEntry entry, EventOrigin origin) {
+    public void publishArchived(
+            Change.Builder change, LiveRoom live, HistoryEntry entry, RoomEventSourceStanza origin) {
         change.put(
                 EVENTS,
                 live.address() + "/" + TRANSIENT_SUFFIX,
-                new EventRow(List.of(entry.message()), origin, entry.archiveId()).encode());
+                new ReplicatedRoomEventBatch(List.of(entry.message()), origin, entry.archiveId()).encode());
     }
 
     /**
      * Adds writes to {@code change} that broadcast a message. If there is memory for it, the message is also added to
      * the history, where it replaces the oldest message once the history is full.
      */
-    public void publishMessage(Change.Builder change, LiveRoom live, HistoryEntry entry, EventOrigin origin) {
+    public void publishMessage(Change.Builder change, LiveRoom live, HistoryEntry entry, RoomEventSourceStanza origin) {
         Room room = live.room();
         byte[] row = entry.encode(origin);
         Occupant sender = live.occupantOf(entry.message().session());

@@ -15,14 +15,14 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
-import org.trestle.xmpp.feature.muc.model.EventOrigin;
-import org.trestle.xmpp.feature.muc.model.EventRow;
 import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.ReplicatedRoomEventBatch;
 import org.trestle.xmpp.feature.muc.model.Role;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomConfig;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.Reason;
+import org.trestle.xmpp.feature.muc.model.RoomEventSourceStanza;
 
 /**
  * Applies a change to one room on behalf of the server, and updates the affected occupants. An occupant who is no
@@ -116,7 +116,7 @@ public final class RoomUpdate {
             change.put(
                     RoomStore.EVENTS,
                     address + "/" + RoomStore.TRANSIENT_SUFFIX,
-                    new EventRow(events, EventOrigin.NONE).encode());
+                    new ReplicatedRoomEventBatch(events, RoomEventSourceStanza.NONE).encode());
         }
         return tables.commit(change.build())
                 .thenComposeAsync(

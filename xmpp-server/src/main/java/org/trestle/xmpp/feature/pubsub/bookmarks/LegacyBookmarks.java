@@ -11,7 +11,7 @@ import org.trestle.xmpp.feature.pubsub.model.PubSubEvent;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNode;
 import org.trestle.xmpp.feature.pubsub.model.PublishedItem;
-import org.trestle.xmpp.feature.pubsub.store.AccountTransaction;
+import org.trestle.xmpp.feature.pubsub.store.AccountPubSubTransaction;
 import org.trestle.xmpp.feature.pubsub.store.NodeRepository;
 import org.trestle.xmpp.feature.pubsub.store.PubSubCodec;
 import org.trestle.xmpp.jid.Jid;
@@ -32,7 +32,7 @@ public final class LegacyBookmarks {
     private LegacyBookmarks() {}
 
     /** Returns the {@code storage} element, which is empty if the account has no bookmarks. */
-    public static Element read(AccountTransaction transaction) {
+    public static Element read(AccountPubSubTransaction transaction) {
         Element.Builder storage = Element.of("storage", LEGACY);
         for (PublishedItem item : nativeItems(NodeRepository.personal(transaction))) {
             Element conference = item.payload();
@@ -49,13 +49,13 @@ public final class LegacyBookmarks {
      * Returns the stored children of the legacy {@code storage} element, such as URL bookmarks, that native bookmarks
      * (XEP-0402) cannot represent.
      */
-    public static List<Element> otherChildren(AccountTransaction transaction) {
+    public static List<Element> otherChildren(AccountPubSubTransaction transaction) {
         byte[] others = transaction.get(OTHER_CHILDREN_KEY);
         return others == null ? List.of() : PubSubCodec.decodeElement(others).children();
     }
 
     /** Returns the bookmarks as the only item of the PEP node {@code storage:bookmarks}. */
-    public static PublishedItem item(AccountTransaction transaction) {
+    public static PublishedItem item(AccountPubSubTransaction transaction) {
         return new PublishedItem("current", transaction.account(), transaction.nowMillis(), read(transaction));
     }
 
@@ -64,12 +64,12 @@ public final class LegacyBookmarks {
      * account itself may read it. Any stored configuration is ignored, because the content comes from the native
      * bookmark node and must not be exposed under different access rules.
      */
-    public static PubSubNode node(AccountTransaction transaction) {
+    public static PubSubNode node(AccountPubSubTransaction transaction) {
         return NodeRepository.personal(transaction).initial(LEGACY);
     }
 
     /** Notifies the clients that use the legacy PEP node if the transaction has changed the bookmarks. */
-    public static void notifyIfChanged(AccountTransaction transaction) {
+    public static void notifyIfChanged(AccountPubSubTransaction transaction) {
         if (transaction.hasChangedBookmarks()) {
             transaction.emit(PubSubEvent.published(transaction.account(), node(transaction), item(transaction)));
         }
@@ -86,7 +86,7 @@ public final class LegacyBookmarks {
      *
      * @param replace whether bookmarks that the element does not contain are deleted
      */
-    public static void write(AccountTransaction transaction, Element storage, boolean replace)
+    public static void write(AccountPubSubTransaction transaction, Element storage, boolean replace)
             throws StanzaErrorException {
         if (!storage.is("storage", LEGACY)) {
             throw PubSubErrors.of(

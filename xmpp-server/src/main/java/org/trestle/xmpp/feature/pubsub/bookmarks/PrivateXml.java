@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
-import org.trestle.xmpp.feature.pubsub.store.AccountTransaction;
+import org.trestle.xmpp.feature.pubsub.store.AccountPubSubTransaction;
 import org.trestle.xmpp.feature.pubsub.store.NodeRepository;
 import org.trestle.xmpp.feature.pubsub.store.PubSubCodec;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -21,7 +21,7 @@ public final class PrivateXml {
     private PrivateXml() {}
 
     /** Answers an IQ get with the requested private XML element, or with an empty element if none is stored. */
-    public static Element get(AccountTransaction transaction, Element query) throws StanzaErrorException {
+    public static Element get(AccountPubSubTransaction transaction, Element query) throws StanzaErrorException {
         if (query.children().size() != 1) {
             throw new StanzaErrorException(Condition.NOT_ACCEPTABLE, "the query must contain exactly one element");
         }
@@ -39,7 +39,7 @@ public final class PrivateXml {
     }
 
     /** Handles an IQ set by storing each child of {@code query} as private XML. */
-    public static void set(AccountTransaction transaction, Element query) throws StanzaErrorException {
+    public static void set(AccountPubSubTransaction transaction, Element query) throws StanzaErrorException {
         if (query.children().isEmpty()) {
             throw new StanzaErrorException(Condition.NOT_ACCEPTABLE, "the query must contain an element to store");
         }
@@ -53,7 +53,7 @@ public final class PrivateXml {
      *
      * @param replaceBookmarks whether a bookmark element replaces the account's bookmarks instead of adding to them
      */
-    public static void put(AccountTransaction transaction, Element element, boolean replaceBookmarks)
+    public static void put(AccountPubSubTransaction transaction, Element element, boolean replaceBookmarks)
             throws StanzaErrorException {
         if (isBookmarks(element)) {
             LegacyBookmarks.write(transaction, element, replaceBookmarks);
@@ -65,7 +65,7 @@ public final class PrivateXml {
     }
 
     /** Returns all stored elements, including the bookmarks if there are any. */
-    public static List<Element> all(AccountTransaction transaction) {
+    public static List<Element> all(AccountPubSubTransaction transaction) {
         List<String> keys = List.copyOf(transaction.list(PREFIX).keySet());
         transaction.load(keys);
         Element bookmarks = LegacyBookmarks.read(transaction);

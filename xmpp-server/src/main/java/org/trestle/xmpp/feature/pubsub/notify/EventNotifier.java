@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.pubsub.model.NotificationInterests;
 import org.trestle.xmpp.feature.pubsub.model.PubSubEvent;
@@ -18,7 +18,7 @@ import org.trestle.xmpp.feature.pubsub.model.PubSubLimits;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNode;
 import org.trestle.xmpp.feature.pubsub.model.PubSubOption;
-import org.trestle.xmpp.feature.pubsub.store.RemoteInterestStore;
+import org.trestle.xmpp.feature.pubsub.store.RemotePepInterestStore;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
@@ -34,11 +34,11 @@ import org.trestle.xmpp.xml.Element;
  */
 public final class EventNotifier {
     private final FeatureContext context;
-    private final Directory directory;
-    private final RemoteInterestStore remote;
+    private final ClusterSessionDirectory directory;
+    private final RemotePepInterestStore remote;
     private final Counter sent;
 
-    public EventNotifier(FeatureContext context, RemoteInterestStore remote) {
+    public EventNotifier(FeatureContext context, RemotePepInterestStore remote) {
         this.context = context;
         this.directory = context.services().cluster().directory();
         this.remote = remote;
@@ -47,7 +47,7 @@ public final class EventNotifier {
 
     /** Sends the events that one committed transaction on the account's data has produced. */
     public void send(BareJid account, List<PubSubEvent> events) {
-        RosterView roster = new RosterView(context, account);
+        LazyPresenceSubscriptions roster = new LazyPresenceSubscriptions(context, account);
         IdentityHashMap<PubSubNode, Set<Jid>> audiences = new IdentityHashMap<>();
         for (PubSubEvent event : events) {
             Jid only = event.recipient();
@@ -59,7 +59,7 @@ public final class EventNotifier {
         }
     }
 
-    private Set<Jid> recipients(Jid service, PubSubNode node, RosterView roster) {
+    private Set<Jid> recipients(Jid service, PubSubNode node, LazyPresenceSubscriptions roster) {
         Set<Jid> recipients = new LinkedHashSet<>(node.subscriptions());
         if (service instanceof BareJid account) {
             Set<Jid> contacts = new LinkedHashSet<>(List.of(account));

@@ -14,9 +14,9 @@ import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.pubsub.model.NotificationInterests;
-import org.trestle.xmpp.feature.pubsub.store.PubSubScheduler;
+import org.trestle.xmpp.feature.pubsub.store.PerSenderPubSubTaskQueue;
 import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
-import org.trestle.xmpp.feature.pubsub.store.RemoteInterestStore;
+import org.trestle.xmpp.feature.pubsub.store.RemotePepInterestStore;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
@@ -56,10 +56,10 @@ public final class InterestTracker {
     private final FeatureContext context;
     private final FeatureServices services;
     private final PubSubStore store;
-    private final RemoteInterestStore remote;
+    private final RemotePepInterestStore remote;
     private final EventNotifier notifier;
     private final LastItemSender lastItems;
-    private final PubSubScheduler scheduler;
+    private final PerSenderPubSubTaskQueue scheduler;
 
     /**
      * The sessions whose capabilities are being processed. A session has at most one such task at a time, however often
@@ -76,9 +76,9 @@ public final class InterestTracker {
     public InterestTracker(
             FeatureContext context,
             PubSubStore store,
-            RemoteInterestStore remote,
+            RemotePepInterestStore remote,
             EventNotifier notifier,
-            PubSubScheduler scheduler) {
+            PerSenderPubSubTaskQueue scheduler) {
         this.context = context;
         this.services = context.services();
         this.store = store;
@@ -244,7 +244,7 @@ public final class InterestTracker {
         if (capabilities == null) {
             return;
         }
-        RemoteInterestStore.Entry known = remote.get(account, resource);
+        RemotePepInterestStore.Entry known = remote.get(account, resource);
         NotificationInterests interests = known != null && known.capabilities().equals(capabilities.key())
                 ? known.interests()
                 : cached(capabilities);
@@ -257,7 +257,7 @@ public final class InterestTracker {
 
     private void publishRemote(BareJid account, Jid resource, String key, NotificationInterests interests) {
         scheduler.background(resource, loop -> {
-            RemoteInterestStore.Entry known = remote.get(account, resource);
+            RemotePepInterestStore.Entry known = remote.get(account, resource);
             if (known == null ? interests.isEmpty() : known.capabilities().equals(key) && !remote.needsRefresh(known)) {
                 return CompletableFuture.completedFuture(null);
             }

@@ -17,7 +17,7 @@ import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNode;
 import org.trestle.xmpp.feature.pubsub.model.PubSubOption;
 import org.trestle.xmpp.feature.pubsub.model.PublishedItem;
-import org.trestle.xmpp.feature.pubsub.store.AccountTransaction;
+import org.trestle.xmpp.feature.pubsub.store.AccountPubSubTransaction;
 import org.trestle.xmpp.feature.pubsub.store.NodeRepository;
 import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
 import org.trestle.xmpp.jid.BareJid;
@@ -44,7 +44,7 @@ final class LastItemSender {
     CompletionStage<Void> sendAll(ClientSession session, NotificationInterests interests) {
         BareJid account = session.address().bareJid();
         Deque<BareJid> publishers = new ArrayDeque<>(List.of(account));
-        for (Jid contact : new RosterView(context, account).publishers()) {
+        for (Jid contact : new LazyPresenceSubscriptions(context, account).publishers()) {
             if (contact instanceof BareJid local && context.services().domains().test(local.domain())) {
                 publishers.add(local);
             }
@@ -84,10 +84,10 @@ final class LastItemSender {
     }
 
     private List<PubSubEvent> lastItems(
-            AccountTransaction transaction, Jid recipient, NotificationInterests interests) {
+            AccountPubSubTransaction transaction, Jid recipient, NotificationInterests interests) {
         BareJid account = transaction.account();
         NodeRepository nodes = NodeRepository.personal(transaction);
-        RosterView roster = new RosterView(context, account);
+        LazyPresenceSubscriptions roster = new LazyPresenceSubscriptions(context, account);
         List<PubSubEvent> events = new ArrayList<>();
         for (PubSubNode node : nodes.nodes(interests::contains)) {
             boolean sends =

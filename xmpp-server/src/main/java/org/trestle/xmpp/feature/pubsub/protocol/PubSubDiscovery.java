@@ -17,7 +17,7 @@ import org.trestle.xmpp.feature.pubsub.model.PubSubErrors;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNode;
 import org.trestle.xmpp.feature.pubsub.model.PubSubOption;
-import org.trestle.xmpp.feature.pubsub.notify.RosterView;
+import org.trestle.xmpp.feature.pubsub.notify.LazyPresenceSubscriptions;
 import org.trestle.xmpp.feature.pubsub.store.NodeRepository;
 import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
 import org.trestle.xmpp.form.DataForm;
@@ -88,9 +88,9 @@ public final class PubSubDiscovery implements AccountDiscoNodeProvider {
 
     private final FeatureContext context;
     private final PubSubStore store;
-    private final AccountRequestRunner runner;
+    private final PubSubIqTransactionRunner runner;
 
-    public PubSubDiscovery(FeatureContext context, PubSubStore store, AccountRequestRunner runner) {
+    public PubSubDiscovery(FeatureContext context, PubSubStore store, PubSubIqTransactionRunner runner) {
         this.context = context;
         this.store = store;
         this.runner = runner;
@@ -123,10 +123,10 @@ public final class PubSubDiscovery implements AccountDiscoNodeProvider {
             return;
         }
         runner.run(request, transaction -> {
-            RosterView contacts = new RosterView(context, transaction.account());
+            LazyPresenceSubscriptions contacts = new LazyPresenceSubscriptions(context, transaction.account());
             Element.Builder query = query(null, resources);
             for (PubSubNode node : NodeRepository.personal(transaction).nodes(name -> true)) {
-                if (node.isReadableBy(AccountRequestRunner.sender(request), contacts)) {
+                if (node.isReadableBy(PubSubIqTransactionRunner.sender(request), contacts)) {
                     query.child(item(transaction.account())
                             .attribute("node", node.name())
                             .build());
@@ -183,8 +183,8 @@ public final class PubSubDiscovery implements AccountDiscoNodeProvider {
     private Optional<Element> describe(NodeRepository nodes, String name, IqRequest request)
             throws StanzaErrorException {
         PubSubNode node = nodes.require(name);
-        Jid sender = AccountRequestRunner.sender(request);
-        RosterView contacts = new RosterView(context, node.creator());
+        Jid sender = PubSubIqTransactionRunner.sender(request);
+        LazyPresenceSubscriptions contacts = new LazyPresenceSubscriptions(context, node.creator());
         boolean isReadable = node.isReadableBy(sender, contacts);
         if (nodes.isPersonal() && !isReadable) {
             throw PubSubErrors.noSuchNode();

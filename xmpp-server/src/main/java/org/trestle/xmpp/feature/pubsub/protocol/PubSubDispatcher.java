@@ -14,8 +14,8 @@ import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.pubsub.model.PubSubConfig;
 import org.trestle.xmpp.feature.pubsub.model.PubSubErrors;
 import org.trestle.xmpp.feature.pubsub.model.PubSubLimits;
-import org.trestle.xmpp.feature.pubsub.notify.RosterView;
-import org.trestle.xmpp.feature.pubsub.store.AccountTransaction;
+import org.trestle.xmpp.feature.pubsub.notify.LazyPresenceSubscriptions;
+import org.trestle.xmpp.feature.pubsub.store.AccountPubSubTransaction;
 import org.trestle.xmpp.feature.pubsub.store.NodeRepository;
 import org.trestle.xmpp.feature.pubsub.store.PubSubIndexStore;
 import org.trestle.xmpp.jid.BareJid;
@@ -31,9 +31,9 @@ import org.trestle.xmpp.xml.Element;
 public final class PubSubDispatcher {
     private final FeatureContext context;
     private final PubSubIndexStore index;
-    private final AccountRequestRunner runner;
+    private final PubSubIqTransactionRunner runner;
 
-    public PubSubDispatcher(FeatureContext context, PubSubIndexStore index, AccountRequestRunner runner) {
+    public PubSubDispatcher(FeatureContext context, PubSubIndexStore index, PubSubIqTransactionRunner runner) {
         this.context = context;
         this.index = index;
         this.runner = runner;
@@ -42,7 +42,7 @@ public final class PubSubDispatcher {
     /** Handles a request to an account (PEP) or to a service domain. Runs on the sender's event loop. */
     public void handle(IqRequest iq) {
         Jid service = Objects.requireNonNull(iq.iq().to());
-        Jid sender = AccountRequestRunner.sender(iq);
+        Jid sender = PubSubIqTransactionRunner.sender(iq);
         boolean isSet = iq.iq().type() == Iq.Type.SET;
         if (isSet
                 && isLocal(sender)
@@ -104,7 +104,8 @@ public final class PubSubDispatcher {
     }
 
     private Optional<Element> operate(NodeRepository nodes, PubSubRequest request) throws StanzaErrorException {
-        RosterView contacts = new RosterView(context, nodes.transaction().account());
+        LazyPresenceSubscriptions contacts =
+                new LazyPresenceSubscriptions(context, nodes.transaction().account());
         ItemOperations items = new ItemOperations(nodes, request, contacts);
         SubscriberOperations subscriber = new SubscriberOperations(nodes, request, contacts);
         OwnerOperations owner = new OwnerOperations(nodes, request, contacts);
@@ -141,8 +142,10 @@ public final class PubSubDispatcher {
         List<Element> entries = new ArrayList<>();
         CompletionStage<Void> steps = CompletableFuture.completedFuture(null);
         for (BareJid account : accounts) {
-            AccountTransaction.Work<List<Element>> work = transaction -> new SubscriberOperations(
-                            new NodeRepository(transaction, service), request, new RosterView(context, account))
+            AccountPubSubTransaction.Work<List<Element>> work = transaction -> new SubscriberOperations(
+                            new NodeRepository(transaction, service),
+                            request,
+                            new LazyPresenceSubscriptions(context, account))
                     .ownEntries();
             steps = steps.thenCompose(done -> entries.size() >= PubSubLimits.MAX_SUBSCRIPTIONS
                     ? CompletableFuture.completedFuture(null)

@@ -32,7 +32,11 @@ record PubSubRequest(Jid sender, boolean isSet, Element pubsub, Element action, 
                 .min(Comparator.comparing(child -> MODIFIERS.contains(child.name())))
                 .orElseThrow(() -> PubSubErrors.badRequest("the pubsub element contains no operation"));
         return new PubSubRequest(
-                AccountRequestRunner.sender(request), request.iq().type() == Iq.Type.SET, pubsub, action, generatedId);
+                PubSubIqTransactionRunner.sender(request),
+                request.iq().type() == Iq.Type.SET,
+                pubsub,
+                action,
+                generatedId);
     }
 
     /** Names the operation, such as "set publish" or "get owner configure". */

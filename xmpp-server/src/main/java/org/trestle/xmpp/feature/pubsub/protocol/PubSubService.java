@@ -11,7 +11,7 @@ import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
 import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.route.DomainService;
+import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
@@ -20,7 +20,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /** The publish-subscribe service at the subdomain {@code pubsub} of each local domain. A component of that name takes precedence. */
-public final class PubSubService implements DomainService {
+public final class PubSubService implements ServiceDomainStanzaHandler {
     private static final String PREFIX = "pubsub.";
 
     private final FeatureContext context;

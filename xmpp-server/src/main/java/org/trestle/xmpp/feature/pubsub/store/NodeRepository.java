@@ -52,22 +52,22 @@ public final class NodeRepository {
      */
     public record ItemKey(String key, String id, long publishedMillis, int bytes) {}
 
-    private final AccountTransaction transaction;
+    private final AccountPubSubTransaction transaction;
     private final Jid service;
     private final String scope;
 
-    public NodeRepository(AccountTransaction transaction, Jid service) {
+    public NodeRepository(AccountPubSubTransaction transaction, Jid service) {
         this.transaction = transaction;
         this.service = service;
         this.scope = (isPersonal() ? "" : service.toString()) + SEPARATOR;
     }
 
     /** Returns the PEP nodes of the transaction's account. */
-    public static NodeRepository personal(AccountTransaction transaction) {
+    public static NodeRepository personal(AccountPubSubTransaction transaction) {
         return new NodeRepository(transaction, transaction.account());
     }
 
-    public AccountTransaction transaction() {
+    public AccountPubSubTransaction transaction() {
         return transaction;
     }
 

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.pubsub.model.PubSubErrors;
 import org.trestle.xmpp.feature.pubsub.model.PubSubLimits;
@@ -81,7 +81,7 @@ public final class PubSubIndexStore {
         return row == null ? null : text(row);
     }
 
-    public Subscription watchAvatars(AvatarListener listener) {
+    public ListenerRegistration watchAvatars(AvatarListener listener) {
         return tables.watch(
                 AVATARS,
                 (before, after) -> listener.changed(
@@ -159,13 +159,13 @@ public final class PubSubIndexStore {
     }
 
     /** Adds the index updates for a transaction's writes to {@code change}. */
-    void addTo(Change.Builder change, AccountTransaction transaction) throws StanzaErrorException {
+    void addTo(Change.Builder change, AccountPubSubTransaction transaction) throws StanzaErrorException {
         String account = transaction.account().toString();
         String hash = transaction.avatarHash();
         if (hash != null) {
             update(change, AVATARS, account, hash.getBytes(StandardCharsets.UTF_8));
         }
-        for (AccountTransaction.NodeChange each : transaction.nodeChanges()) {
+        for (AccountPubSubTransaction.NodeChange each : transaction.nodeChanges()) {
             PubSubNode node = each.node();
             update(
                     change,

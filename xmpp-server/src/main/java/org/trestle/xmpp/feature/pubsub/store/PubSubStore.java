@@ -11,7 +11,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.time.Timers;
-import org.trestle.store.KeyQuery;
+import org.trestle.store.KeyValueQuery;
 import org.trestle.store.Store;
 import org.trestle.store.StoreWrite;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -21,7 +21,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 
 /**
- * Runs {@linkplain AccountTransaction transactions} on the stored pubsub data of accounts. A transaction commits as one
+ * Runs {@linkplain AccountPubSubTransaction transactions} on the stored pubsub data of accounts. A transaction commits as one
  * conditional log command, and is retried if another cluster node has changed the same data first. Thread-safe.
  */
 public final class PubSubStore {
@@ -61,7 +61,7 @@ public final class PubSubStore {
      *     of the commit
      */
     public <T> CompletionStage<Committed<T>> run(
-            BareJid account, @Nullable Endpoint sender, Executor executor, AccountTransaction.Work<T> work) {
+            BareJid account, @Nullable Endpoint sender, Executor executor, AccountPubSubTransaction.Work<T> work) {
         Execution<T> execution = new Execution<>(account, sender, executor, work);
         execution.evaluate();
         return execution.result;
@@ -72,12 +72,13 @@ public final class PubSubStore {
         private final BareJid account;
         private final @Nullable Endpoint sender;
         private final Executor executor;
-        private final AccountTransaction.Work<T> work;
+        private final AccountPubSubTransaction.Work<T> work;
         private final CompletableFuture<Committed<T>> result = new CompletableFuture<>();
         private RecordCache cache;
         private int attempts;
 
-        Execution(BareJid account, @Nullable Endpoint sender, Executor executor, AccountTransaction.Work<T> work) {
+        Execution(
+                BareJid account, @Nullable Endpoint sender, Executor executor, AccountPubSubTransaction.Work<T> work) {
             this.account = account;
             this.sender = sender;
             this.executor = executor;
@@ -87,8 +88,8 @@ public final class PubSubStore {
 
         void evaluate() {
             try {
-                AccountTransaction transaction =
-                        new AccountTransaction(account, cache, timers.now().toEpochMilli());
+                AccountPubSubTransaction transaction = new AccountPubSubTransaction(
+                        account, cache, timers.now().toEpochMilli());
                 Committed<T> committed = new Committed<>(work.run(transaction), transaction.events());
                 if (transaction.hasWrites()) {
                     commit(transaction, committed);
@@ -102,9 +103,9 @@ public final class PubSubStore {
             }
         }
 
-        private void read(KeyQuery query) {
+        private void read(KeyValueQuery query) {
             then(store.read(query), page -> {
-                KeyQuery next = cache.add(query, page);
+                KeyValueQuery next = cache.add(query, page);
                 if (next == null) {
                     evaluate();
                 } else {
@@ -113,7 +114,7 @@ public final class PubSubStore {
             });
         }
 
-        private void commit(AccountTransaction transaction, Committed<T> committed) throws StanzaErrorException {
+        private void commit(AccountPubSubTransaction transaction, Committed<T> committed) throws StanzaErrorException {
             Change.Builder change = Change.of();
             index.addTo(change, transaction);
             StoreWrite write = store.write();

@@ -10,9 +10,9 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.trestle.store.KeyQuery;
-import org.trestle.store.KeyedPage;
-import org.trestle.store.KeyedRecord;
+import org.trestle.store.KeyValueQuery;
+import org.trestle.store.KeyValueQueryResult;
+import org.trestle.store.KeyValueRecord;
 import org.trestle.xmpp.jid.BareJid;
 
 /** The records of one account that a transaction has read so far. It is used by one thread at a time. */
@@ -24,20 +24,20 @@ final class RecordCache {
     static final class MissException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        private final transient KeyQuery query;
+        private final transient KeyValueQuery query;
 
-        private MissException(KeyQuery query) {
+        private MissException(KeyValueQuery query) {
             super(null, null, false, false);
             this.query = query;
         }
 
-        KeyQuery query() {
+        KeyValueQuery query() {
             return query;
         }
     }
 
     private final String owner;
-    private final List<KeyedPage> pages = new ArrayList<>();
+    private final List<KeyValueQueryResult> pages = new ArrayList<>();
     private final Set<String> listedPrefixes = new HashSet<>();
     private final NavigableMap<String, Integer> sizes = new TreeMap<>();
     private final Map<String, byte[]> values = new HashMap<>();
@@ -48,7 +48,7 @@ final class RecordCache {
     }
 
     /** Returns all query results that the transaction has read. Its commit is conditional on these being unchanged. */
-    List<KeyedPage> pages() {
+    List<KeyValueQueryResult> pages() {
         return pages;
     }
 
@@ -57,9 +57,9 @@ final class RecordCache {
      * the next page. Otherwise returns null.
      */
     @Nullable
-    KeyQuery add(KeyQuery query, KeyedPage page) {
+    KeyValueQuery add(KeyValueQuery query, KeyValueQueryResult page) {
         pages.add(page);
-        for (KeyedRecord record : page.records()) {
+        for (KeyValueRecord record : page.records()) {
             sizes.put(record.key(), record.size());
             if (query.values()) {
                 values.put(record.key(), record.value());
@@ -85,7 +85,7 @@ final class RecordCache {
     /** Returns the size of each value whose key starts with the prefix. */
     NavigableMap<String, Integer> list(String prefix) {
         if (!isListed(prefix)) {
-            throw new MissException(KeyQuery.prefix(owner, prefix).withoutValues());
+            throw new MissException(KeyValueQuery.prefix(owner, prefix).withoutValues());
         }
         return new TreeMap<>(withPrefix(sizes, prefix));
     }
@@ -99,10 +99,10 @@ final class RecordCache {
         List<String> missing = keys.stream()
                 .filter(key ->
                         !values.containsKey(key) && !absent.contains(key) && (sizes.containsKey(key) || !isListed(key)))
-                .limit(KeyQuery.MAX_RECORDS)
+                .limit(KeyValueQuery.MAX_RECORDS)
                 .toList();
         if (!missing.isEmpty()) {
-            throw new MissException(KeyQuery.keys(owner, missing));
+            throw new MissException(KeyValueQuery.keys(owner, missing));
         }
     }
 

@@ -14,7 +14,7 @@ import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNode;
 import org.trestle.xmpp.feature.pubsub.model.PubSubOption;
 import org.trestle.xmpp.feature.pubsub.model.PublishedItem;
-import org.trestle.xmpp.feature.pubsub.store.AccountTransaction;
+import org.trestle.xmpp.feature.pubsub.store.AccountPubSubTransaction;
 import org.trestle.xmpp.feature.pubsub.store.NodeRepository;
 import org.trestle.xmpp.feature.pubsub.store.PubSubCodec;
 import org.trestle.xmpp.jid.Jid;
@@ -39,7 +39,7 @@ public final class AccountVCard {
      * Returns the account's vcard-temp, or null if nothing in it is readable. The photo and the other properties are
      * each included only if {@code isReadable} accepts the PEP node that stores them.
      */
-    public static @Nullable Element read(AccountTransaction transaction, Predicate<PubSubNode> isReadable) {
+    public static @Nullable Element read(AccountPubSubTransaction transaction, Predicate<PubSubNode> isReadable) {
         Element properties = properties(transaction, isReadable);
         Element photo = photo(NodeRepository.personal(transaction), isReadable);
         if (photo == null) {
@@ -50,7 +50,8 @@ public final class AccountVCard {
         return new Element(NAMESPACE, "vCard", properties == null ? List.of() : properties.attributes(), content);
     }
 
-    private static @Nullable Element properties(AccountTransaction transaction, Predicate<PubSubNode> isReadable) {
+    private static @Nullable Element properties(
+            AccountPubSubTransaction transaction, Predicate<PubSubNode> isReadable) {
         PubSubNode node = NodeRepository.personal(transaction).find(PubSubNamespaces.VCARD4);
         if (node == null || !isReadable.test(node)) {
             return null;
@@ -64,7 +65,7 @@ public final class AccountVCard {
     }
 
     /** Returns the vCard4, or null if there is none or its node is not readable. */
-    public static @Nullable Element readVCard4(AccountTransaction transaction, Predicate<PubSubNode> isReadable) {
+    public static @Nullable Element readVCard4(AccountPubSubTransaction transaction, Predicate<PubSubNode> isReadable) {
         NodeRepository nodes = NodeRepository.personal(transaction);
         PubSubNode node = nodes.find(PubSubNamespaces.VCARD4);
         PublishedItem item = node == null || !isReadable.test(node) ? null : nodes.lastItem(node);
@@ -90,7 +91,7 @@ public final class AccountVCard {
     }
 
     /** Replaces the vCard. A vCard without an embedded photo removes the avatar. */
-    public static void write(AccountTransaction transaction, Element vcard) throws StanzaErrorException {
+    public static void write(AccountPubSubTransaction transaction, Element vcard) throws StanzaErrorException {
         Element.Builder rest = Element.of("vCard", NAMESPACE);
         vcard.attributes().forEach(rest::attribute);
         Element photo = null;
@@ -111,7 +112,7 @@ public final class AccountVCard {
         writeAvatar(NodeRepository.personal(transaction), photo);
     }
 
-    public static void writeVCard4(AccountTransaction transaction, Element vcard4) throws StanzaErrorException {
+    public static void writeVCard4(AccountPubSubTransaction transaction, Element vcard4) throws StanzaErrorException {
         NodeRepository nodes = NodeRepository.personal(transaction);
         nodes.publish(publicNode(nodes, PubSubNamespaces.VCARD4), ITEM_ID, transaction.account(), vcard4);
     }

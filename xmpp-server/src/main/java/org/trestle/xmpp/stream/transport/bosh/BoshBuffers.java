@@ -2,8 +2,8 @@ package org.trestle.xmpp.stream.transport.bosh;
 
 import java.util.concurrent.Executor;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.net.buffer.BufferBudgets;
-import org.trestle.net.buffer.SheddingBudget;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
+import org.trestle.net.buffer.EvictingMemoryBudget;
 
 /**
  * Counts the memory of one BOSH session's requests and cached responses against the node's limit for input buffers.
@@ -11,15 +11,15 @@ import org.trestle.net.buffer.SheddingBudget;
  */
 final class BoshBuffers {
     private final BoshWindow window;
-    private final SheddingBudget.Account requests;
-    private final SheddingBudget.Account cache;
+    private final EvictingMemoryBudget.Account requests;
+    private final EvictingMemoryBudget.Account cache;
     private Priority priority = Priority.UNAUTHENTICATED;
 
     /**
      * @param loop runs a task on the session's loop
      * @param abort ends the session
      */
-    BoshBuffers(BufferBudgets budgets, BoshWindow window, Executor loop, Runnable abort) {
+    BoshBuffers(ConnectionResourceBudgets budgets, BoshWindow window, Executor loop, Runnable abort) {
         this.window = window;
         this.requests = budgets.input().open(() -> loop.execute(abort));
         this.cache = budgets.input().open(() -> loop.execute(this::clearCache));
@@ -36,10 +36,10 @@ final class BoshBuffers {
      *     session exists yet to account for it.
      */
     void update(long otherBytes) {
-        requests.set(BufferBudgets.inputCharge(window.bytes() + otherBytes), priority);
+        requests.set(ConnectionResourceBudgets.inputCharge(window.bytes() + otherBytes), priority);
         // Give the response cache the lowest priority, so that it is discarded first when memory is short. A session
         // rarely needs it.
-        cache.set(BufferBudgets.inputCharge(window.responseCache().bytes()), Priority.UNAUTHENTICATED);
+        cache.set(ConnectionResourceBudgets.inputCharge(window.responseCache().bytes()), Priority.UNAUTHENTICATED);
     }
 
     private void clearCache() {

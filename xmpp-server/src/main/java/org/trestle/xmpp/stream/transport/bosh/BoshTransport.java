@@ -9,23 +9,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.net.Admission;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.BufferUsageListener;
-import org.trestle.xmpp.stream.ListenerStreamRegistry;
+import org.trestle.xmpp.stream.PerPortStreamRegistry;
 import org.trestle.xmpp.stream.ServerHeader;
-import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.StreamProtocolHandler;
 import org.trestle.xmpp.stream.StreamTransport;
-import org.trestle.xmpp.stream.StreamXml;
 import org.trestle.xmpp.stream.TransportSecurity;
-import org.trestle.xmpp.stream.transport.InputController;
-import org.trestle.xmpp.stream.transport.WebClient;
+import org.trestle.xmpp.stream.transport.HttpTransportSecurity;
+import org.trestle.xmpp.stream.transport.InboundFlowController;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Token;
 
@@ -38,11 +38,11 @@ public final class BoshTransport implements StreamTransport {
     public static final String PATH = "/http-bind";
 
     private final Resources resources;
-    private final WebClient client;
+    private final HttpTransportSecurity client;
     private final StreamLimits limits;
-    private final ListenerStreamRegistry endpoint;
-    private final StreamCore stream;
-    private final InputController input;
+    private final PerPortStreamRegistry endpoint;
+    private final StreamLifecycleHandler stream;
+    private final InboundFlowController input;
     private final BoshParameters parameters;
     private final BoshWindow window;
     private final BoshBuffers buffers;
@@ -84,15 +84,15 @@ public final class BoshTransport implements StreamTransport {
      * @param ticket the session's slot in the connection limits
      * @param gone called once, when the session can no longer answer requests
      */
-    public record Resources(String sid, EventLoop loop, Admission.Ticket ticket, Runnable gone) {}
+    public record Resources(String sid, EventLoop loop, ListenerConnectionLimiter.Ticket ticket, Runnable gone) {}
 
     public BoshTransport(
             Resources resources,
-            WebClient client,
+            HttpTransportSecurity client,
             BoshBody first,
             StreamLimits limits,
-            ListenerStreamRegistry endpoint,
-            Function<StreamCore, StreamProtocolHandler> protocol) {
+            PerPortStreamRegistry endpoint,
+            Function<StreamLifecycleHandler, StreamProtocolHandler> protocol) {
         this.resources = resources;
         this.loop = resources.loop();
         this.client = client;
@@ -102,8 +102,8 @@ public final class BoshTransport implements StreamTransport {
         this.parameters = BoshParameters.of(first, client.isSecured());
         this.window = new BoshWindow(first.rid(), parameters.requests());
         this.buffers = new BoshBuffers(limits.buffers(), window, this::onLoop, this::abort);
-        this.stream = new StreamCore(this, limits, endpoint.counters(), protocol);
-        this.input = new InputController(this::next, stream::receive, on -> {});
+        this.stream = new StreamLifecycleHandler(this, limits, endpoint.counters(), protocol);
+        this.input = new InboundFlowController(this::next, stream::receive, on -> {});
     }
 
     /** Whether the client has authenticated. Thread-safe. */
@@ -336,7 +336,7 @@ public final class BoshTransport implements StreamTransport {
         }
         domain = header.from() == null ? "" : header.from();
         if (features != null) {
-            sendXml(StreamXml.standalone(StreamXml.features(features)));
+            sendXml(StreamLevelXmlBuilder.standalone(StreamLevelXmlBuilder.features(features)));
         }
     }
 
@@ -380,7 +380,7 @@ public final class BoshTransport implements StreamTransport {
             sendXml(BoshResponses.redirectUri(client.redirectUrl("http", host, PATH)));
         } else if (error != null) {
             attributes += " type='terminate' condition='" + BoshResponses.condition(error) + '\'';
-            sendXml(StreamXml.standalone(StreamXml.error(error)));
+            sendXml(StreamLevelXmlBuilder.standalone(StreamLevelXmlBuilder.error(error)));
         } else {
             attributes += " type='terminate'";
             onLoop(this::answerHeldRequests);

@@ -10,13 +10,13 @@ import io.netty.channel.unix.UnixChannel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.admission.TlsRefusal;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.xmpp.stream.ServerHeader;
 import org.trestle.xmpp.stream.StreamError;
-import org.trestle.xmpp.stream.StreamXml;
+import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
 
 /**
  * Refuses new clients directly on the listening channel while the queue of login handshakes is full. A refused
@@ -28,14 +28,14 @@ final class OverloadRefusalHandler extends ChannelInboundHandlerAdapter {
      * A complete XMPP stream that contains only the overload error (RFC 6120 4.9.1.2). Its stream ID can be a constant,
      * because no authentication uses it.
      */
-    private static final byte[] STREAM = (StreamXml.open(ServerHeader.toClient("overloaded", null, null))
-                    + StreamXml.error(StreamError.OVERLOADED)
-                    + StreamXml.END)
+    private static final byte[] STREAM = (StreamLevelXmlBuilder.open(ServerHeader.toClient("overloaded", null, null))
+                    + StreamLevelXmlBuilder.error(StreamError.OVERLOADED)
+                    + StreamLevelXmlBuilder.END)
             .getBytes(StandardCharsets.UTF_8);
 
     private static final int MAX_FIRST_BYTES = 4096;
 
-    private final HandshakeGate gate;
+    private final ConcurrentHandshakeLimiter gate;
     private final ProxyProtocol proxies;
     private final ByteBuffer input = ByteBuffer.allocateDirect(MAX_FIRST_BYTES);
     private final ByteBuffer stream = ByteBuffer.allocateDirect(STREAM.length).put(STREAM);
@@ -51,7 +51,7 @@ final class OverloadRefusalHandler extends ChannelInboundHandlerAdapter {
 
     private int passedBefore;
 
-    OverloadRefusalHandler(HandshakeGate gate, ProxyProtocol proxies) {
+    OverloadRefusalHandler(ConcurrentHandshakeLimiter gate, ProxyProtocol proxies) {
         this.proxies = proxies;
         this.gate = gate;
         ByteBuf bytes = TlsRefusal.alert();

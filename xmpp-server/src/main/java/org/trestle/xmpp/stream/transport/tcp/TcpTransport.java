@@ -15,25 +15,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.net.Admission;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.BufferUsageListener;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.ServerHeader;
-import org.trestle.xmpp.stream.StreamCore;
+import org.trestle.xmpp.stream.StanzaWrittenListener;
 import org.trestle.xmpp.stream.StreamCounters;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.StreamProtocolHandler;
 import org.trestle.xmpp.stream.StreamTransport;
-import org.trestle.xmpp.stream.StreamXml;
 import org.trestle.xmpp.stream.TransportSecurity;
-import org.trestle.xmpp.stream.WriteListener;
-import org.trestle.xmpp.stream.transport.ChannelMigration;
-import org.trestle.xmpp.stream.transport.InputController;
+import org.trestle.xmpp.stream.transport.ChannelEventLoopMover;
+import org.trestle.xmpp.stream.transport.InboundFlowController;
 import org.trestle.xmpp.stream.transport.OutputBatcher;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Token;
@@ -47,12 +47,12 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
     private final ConnectionPeer peer;
     private final StreamLimits limits;
     private final StreamCounters counters;
-    private final Admission.Ticket ticket;
+    private final ListenerConnectionLimiter.Ticket ticket;
     private final LoginListener logins;
-    private final ChannelSecurity security;
-    private final StreamCore stream;
+    private final TcpTransportSecurity security;
+    private final StreamLifecycleHandler stream;
     private final Tokenizer tokenizer;
-    private final InputController input;
+    private final InboundFlowController input;
     private final OutputBatcher output = new OutputBatcher(this::context, false);
 
     private @Nullable ChannelHandlerContext context;
@@ -63,23 +63,23 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
             ConnectionPeer peer,
             StreamLimits limits,
             StreamCounters counters,
-            Admission.Ticket ticket,
+            ListenerConnectionLimiter.Ticket ticket,
             TlsHandlerFactory tls,
             LoginListener logins,
-            Function<StreamCore, StreamProtocolHandler> protocol) {
+            Function<StreamLifecycleHandler, StreamProtocolHandler> protocol) {
         this.peer = peer;
         this.limits = limits;
         this.counters = counters;
         this.ticket = ticket;
         this.logins = logins;
-        this.security = new ChannelSecurity(this, tls);
-        this.stream = new StreamCore(this, limits, counters, protocol);
+        this.security = new TcpTransportSecurity(this, tls);
+        this.stream = new StreamLifecycleHandler(this, limits, counters, protocol);
         this.xmlLimits = limits.beforeAuthentication();
         this.tokenizer = new Tokenizer(xmlLimits);
-        this.input = new InputController(this::next, stream::receive, this::read);
+        this.input = new InboundFlowController(this::next, stream::receive, this::read);
     }
 
-    public StreamCore stream() {
+    public StreamLifecycleHandler stream() {
         return stream;
     }
 
@@ -200,12 +200,13 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
 
     @Override
     public void open(ServerHeader header, @Nullable List<Element> features) {
-        output.xml(StreamXml.open(header) + (features == null ? "" : StreamXml.features(features)));
+        output.xml(StreamLevelXmlBuilder.open(header)
+                + (features == null ? "" : StreamLevelXmlBuilder.features(features)));
     }
 
     @Override
     public void sendFeatures(List<Element> features) {
-        sendXml(StreamXml.features(features));
+        sendXml(StreamLevelXmlBuilder.features(features));
     }
 
     @Override
@@ -230,7 +231,7 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
     }
 
     @Override
-    public void watch(WriteListener watch) {
+    public void watch(StanzaWrittenListener watch) {
         output.watch(watch);
     }
 
@@ -247,7 +248,7 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
     @Override
     public void end(@Nullable StreamError error) {
         input.readUntilClosed();
-        output.xml((error == null ? "" : StreamXml.error(error)) + StreamXml.END);
+        output.xml((error == null ? "" : StreamLevelXmlBuilder.error(error)) + StreamLevelXmlBuilder.END);
         output.flushBatch();
     }
 
@@ -338,6 +339,6 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
     @Override
     public CompletionStage<Void> moveTo(EventLoop target) {
         output.flushBatch();
-        return ChannelMigration.of(context().channel(), target);
+        return ChannelEventLoopMover.of(context().channel(), target);
     }
 }

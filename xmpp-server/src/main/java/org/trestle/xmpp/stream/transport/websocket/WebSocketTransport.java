@@ -18,26 +18,26 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.net.Admission;
+import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.http.WebSocketMessageAssembler;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.BufferUsageListener;
-import org.trestle.xmpp.stream.ListenerStreamRegistry;
+import org.trestle.xmpp.stream.PerPortStreamRegistry;
 import org.trestle.xmpp.stream.ServerHeader;
-import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.StreamProtocolHandler;
 import org.trestle.xmpp.stream.StreamTransport;
-import org.trestle.xmpp.stream.StreamXml;
 import org.trestle.xmpp.stream.TransportSecurity;
-import org.trestle.xmpp.stream.transport.ChannelMigration;
-import org.trestle.xmpp.stream.transport.InputController;
+import org.trestle.xmpp.stream.transport.ChannelEventLoopMover;
+import org.trestle.xmpp.stream.transport.HttpTransportSecurity;
+import org.trestle.xmpp.stream.transport.InboundFlowController;
 import org.trestle.xmpp.stream.transport.OutputBatcher;
-import org.trestle.xmpp.stream.transport.WebClient;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Token;
 import org.trestle.xmpp.xml.XmlWriter;
@@ -53,14 +53,14 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     /** The closing element, in exactly the form that some clients compare character by character. */
     private static final String CLOSE = "<close xmlns=\"" + WebSocketFrameParser.FRAMING + "\" />";
 
-    private final WebClient client;
+    private final HttpTransportSecurity client;
     private final StreamLimits limits;
-    private final ListenerStreamRegistry endpoint;
-    private final Admission.Ticket ticket;
+    private final PerPortStreamRegistry endpoint;
+    private final ListenerConnectionLimiter.Ticket ticket;
     private final Runnable onAuthenticated;
-    private final StreamCore stream;
+    private final StreamLifecycleHandler stream;
     private final WebSocketFrameParser elements;
-    private final InputController input;
+    private final InboundFlowController input;
     private final OutputBatcher output = new OutputBatcher(this::context, true);
 
     private @Nullable ChannelHandlerContext context;
@@ -68,23 +68,23 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
 
     /** @param onAuthenticated called when the client has authenticated */
     public WebSocketTransport(
-            WebClient client,
+            HttpTransportSecurity client,
             StreamLimits limits,
-            ListenerStreamRegistry endpoint,
-            Admission.Ticket ticket,
+            PerPortStreamRegistry endpoint,
+            ListenerConnectionLimiter.Ticket ticket,
             Runnable onAuthenticated,
-            Function<StreamCore, StreamProtocolHandler> protocol) {
+            Function<StreamLifecycleHandler, StreamProtocolHandler> protocol) {
         this.client = client;
         this.limits = limits;
         this.endpoint = endpoint;
         this.ticket = ticket;
         this.onAuthenticated = onAuthenticated;
-        this.stream = new StreamCore(this, limits, endpoint.counters(), protocol);
+        this.stream = new StreamLifecycleHandler(this, limits, endpoint.counters(), protocol);
         this.elements = new WebSocketFrameParser(limits.beforeAuthentication());
-        this.input = new InputController(this::next, stream::receive, this::read);
+        this.input = new InboundFlowController(this::next, stream::receive, this::read);
     }
 
-    public StreamCore stream() {
+    public StreamLifecycleHandler stream() {
         return stream;
     }
 
@@ -180,9 +180,9 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     /** Sends the stream header. Nothing may precede {@code <open}, because some clients match the raw text. */
     @Override
     public void open(ServerHeader header, @Nullable List<Element> features) {
-        output.xml("<open" + FRAMING + StreamXml.attributes(header) + "/>");
+        output.xml("<open" + FRAMING + StreamLevelXmlBuilder.attributes(header) + "/>");
         if (features != null) {
-            output.xml(StreamXml.standalone(StreamXml.features(features)));
+            output.xml(StreamLevelXmlBuilder.standalone(StreamLevelXmlBuilder.features(features)));
         }
     }
 
@@ -237,7 +237,7 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
                     ""));
         } else {
             if (error != null) {
-                output.xml(StreamXml.standalone(StreamXml.error(error)));
+                output.xml(StreamLevelXmlBuilder.standalone(StreamLevelXmlBuilder.error(error)));
             }
             output.xml(CLOSE);
         }
@@ -338,6 +338,6 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     @Override
     public CompletionStage<Void> moveTo(EventLoop target) {
         output.flushBatch();
-        return ChannelMigration.of(context().channel(), target);
+        return ChannelEventLoopMover.of(context().channel(), target);
     }
 }

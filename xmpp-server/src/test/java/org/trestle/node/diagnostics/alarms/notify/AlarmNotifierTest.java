@@ -32,7 +32,7 @@ import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.sim.SimTimers;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmTracker;
-import org.trestle.node.diagnostics.alarms.TaskAlarms;
+import org.trestle.node.diagnostics.alarms.BackgroundTaskAlarms;
 
 /** Tests notifications against local mail and HTTP servers. */
 final class AlarmNotifierTest {
@@ -217,12 +217,12 @@ final class AlarmNotifierTest {
     void undeliverableNotificationRaisesAlarm() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         Path unreadable = directory.resolve("missing-secret");
-        NotificationChannel way = new MonitoredChannel(
+        NotificationChannel way = new FailureAlarmingChannel(
                 new WebhookChannel(new NotificationConfig.Webhook(URI.create("http://127.0.0.1:1/"), null, unreadable)),
                 registry);
         assertThrows(IOException.class, () -> way.send(notice(1)));
         assertEquals(
                 "node/alarm-webhook",
-                new TaskAlarms("node", registry).now().get(0).about());
+                new BackgroundTaskAlarms("node", registry).now().get(0).about());
     }
 }

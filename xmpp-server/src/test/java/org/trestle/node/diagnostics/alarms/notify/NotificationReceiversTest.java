@@ -57,7 +57,7 @@ final class NotificationReceiversTest {
             server.responses.put("RCPT TO:<gone@example.com>", "550 no such mailbox");
             server.responses.put("RCPT TO:<grey@example.com>", "450 greylisted");
             RecordingTimers timers = new RecordingTimers();
-            NotificationChannel channel = new MonitoredChannel(
+            NotificationChannel channel = new FailureAlarmingChannel(
                     mail(server, null, "gone@example.com", "ops@example.com", "grey@example.com"),
                     new SimpleMeterRegistry());
             new NotificationSender(List.of(channel), 10, timers, Runnable::run).send(NOTICE);

@@ -9,7 +9,7 @@ import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Role;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomConfig;
-import org.trestle.xmpp.feature.muc.model.RoomPrivacy;
+import org.trestle.xmpp.feature.muc.model.RoomPrivacySettings;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 
@@ -20,7 +20,7 @@ public final class RoomRows {
     /** Writes a persistent room as an earlier release did, without a creator. */
     public static void persistentRoom(Tables tables, BareJid address, Map<String, Affiliation> affiliations) {
         RoomConfig config = new RoomConfig("", "", "", true, true, false, false, false, true, false, "", 0, 20);
-        Room room = new Room(config, RoomPrivacy.DEFAULT, affiliations, false, "salt", null, Change.ABSENT);
+        Room room = new Room(config, RoomPrivacySettings.DEFAULT, affiliations, false, "salt", null, Change.ABSENT);
         tables.commit(Change.of()
                 .put(RoomStore.ROOMS, address.toString(), room.encode())
                 .build());
@@ -28,7 +28,7 @@ public final class RoomRows {
 
     /** Returns an event row without events. */
     public static byte[] noEvents() {
-        return RoomWriter.NO_EVENTS.clone();
+        return QuotaCheckingRoomWriter.NO_EVENTS.clone();
     }
 
     public static void addOccupant(Tables tables, BareJid room, String nick, Jid who, String presence) {

@@ -22,7 +22,7 @@ import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomConfig;
-import org.trestle.xmpp.feature.muc.model.RoomPrivacy;
+import org.trestle.xmpp.feature.muc.model.RoomPrivacySettings;
 import org.trestle.xmpp.jid.BareJid;
 
 final class RoomStoreTest {
@@ -47,7 +47,8 @@ final class RoomStoreTest {
     @Test
     void staleChangeDoesNotUndoABan() {
         store.follow((live, row) -> {});
-        Room founded = new Room(RoomConfig.DEFAULT, RoomPrivacy.DEFAULT, Map.of(), false, "salt", null, Change.ABSENT);
+        Room founded =
+                new Room(RoomConfig.DEFAULT, RoomPrivacySettings.DEFAULT, Map.of(), false, "salt", null, Change.ABSENT);
         assertTrue(applied(change -> store.put(change, store.at(ROOM), founded)));
         LiveRoom live = store.at(ROOM);
         Room read = Objects.requireNonNull(live.room());
@@ -62,7 +63,8 @@ final class RoomStoreTest {
     void cachedOccupantIdFollowsSenderAndRoom() {
         LiveRoom live = store.at(ROOM);
         for (String salt : List.of("first", "founded anew")) {
-            Room room = new Room(RoomConfig.DEFAULT, RoomPrivacy.DEFAULT, Map.of(), false, salt, null, Change.ABSENT);
+            Room room = new Room(
+                    RoomConfig.DEFAULT, RoomPrivacySettings.DEFAULT, Map.of(), false, salt, null, Change.ABSENT);
             for (String name : List.of("alice", "alice", "bob", "alice")) {
                 BareJid who = BareJid.of(name + "@trestle.test");
                 assertEquals(room.occupantId(who), live.senderOccupantId(room, who));
@@ -80,7 +82,7 @@ final class RoomStoreTest {
             out.writeBoolean(false);
         });
         Room room = Room.decode(new Row(RoomStore.ROOMS, ROOM.toString(), row, 1));
-        assertEquals(RoomPrivacy.DEFAULT, room.privacy());
+        assertEquals(RoomPrivacySettings.DEFAULT, room.privacy());
         assertEquals(row.length, Arrays.mismatch(row, room.encode()));
     }
 }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stream.FakeHost;
@@ -28,7 +28,7 @@ import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
-import org.trestle.xmpp.stream.transport.WebClient;
+import org.trestle.xmpp.stream.transport.HttpTransportSecurity;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
@@ -43,7 +43,8 @@ final class BoshTransportTest {
     private final EmbeddedChannel clock = new EmbeddedChannel();
 
     private final FakeHost host = new FakeHost();
-    private final WebClient client = new WebClient(new InetSocketAddress("192.0.2.1", 1), true, "example.com");
+    private final HttpTransportSecurity client =
+            new HttpTransportSecurity(new InetSocketAddress("192.0.2.1", 1), true, "example.com");
     private WebSocketBoshAcceptor streams =
             new WebSocketBoshAcceptor(clock.eventLoop(), new ClientSettings(true, 3, StreamLimits.DEFAULT), host);
     private String sid = "";
@@ -250,8 +251,8 @@ final class BoshTransportTest {
         assertTrue(open("").contains("condition='bad-request'"));
     }
 
-    private BufferBudgets limitInputTo(long bytes) {
-        BufferBudgets budgets = BufferBudgets.of(bytes, bytes, 1, new SimpleMeterRegistry());
+    private ConnectionResourceBudgets limitInputTo(long bytes) {
+        ConnectionResourceBudgets budgets = ConnectionResourceBudgets.of(bytes, bytes, 1, new SimpleMeterRegistry());
         StreamLimits usual = StreamLimits.DEFAULT;
         StreamLimits limits = new StreamLimits(
                 usual.beforeAuthentication(),
@@ -271,7 +272,7 @@ final class BoshTransportTest {
 
     @Test
     void shedsSessionsThatParkRequestsOutOfOrder() {
-        BufferBudgets budgets = limitInputTo(50_000);
+        ConnectionResourceBudgets budgets = limitInputTo(50_000);
         List<Request> parked = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
             open("");
@@ -287,7 +288,7 @@ final class BoshTransportTest {
 
     @Test
     void shedsCachedResponsesWithoutEndingSession() {
-        BufferBudgets budgets = limitInputTo(50_000);
+        ConnectionResourceBudgets budgets = limitInputTo(50_000);
         logIn("");
         for (int i = 0; i < 3; i++) {
             sendToClient("x".repeat(30_000));

@@ -1,8 +1,0 @@
-package org.trestle.cluster.api;
-
-/** A listener's registration. Closing it removes the listener and is idempotent. */
-@FunctionalInterface
-public interface Subscription extends AutoCloseable {
-    @Override
-    void close();
-}

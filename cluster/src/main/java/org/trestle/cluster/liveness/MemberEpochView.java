@@ -1,0 +1,24 @@
+package org.trestle.cluster.liveness;
+
+import java.util.Collection;
+import org.trestle.cluster.api.NodeId;
+
+/** The members according to the replicated state. Reads are local, lock-free and thread-safe. */
+public interface MemberEpochView {
+
+    /** Returns all members, including this node. */
+    Collection<NodeId> members();
+
+    /** Returns the log index at which the node announced its current epoch, or 0 if it never did. */
+    long epoch(NodeId node);
+
+    /** Returns whether no client is connected to any node. */
+    default boolean isIdle() {
+        return false;
+    }
+
+    /**
+     * Returns whether the epoch has ended because the node was declared lost, was removed, or announced a newer epoch.
+     */
+    boolean ended(NodeId node, long epoch);
+}

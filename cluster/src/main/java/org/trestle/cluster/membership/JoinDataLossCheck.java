@@ -1,0 +1,130 @@
+package org.trestle.cluster.membership;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+
+/**
+ * The joining node's side of {@link TableDiffProtocol}, which determines the data that joining would lose. A large table is
+ * compared by ranges first and then row by row where ranges differ, so a node that rejoins with the cluster's own data
+ * needs only a few requests.
+ */
+final class JoinDataLossCheck {
+    /**
+     * Tables of transient data, whose loss does not matter: users' last-seen times, and which session is reading a
+     * user's offline messages.
+     */
+    private static final Set<String> TRANSIENT_TABLES = Set.of("of-account.last-seen", "of-account.offline-taker");
+
+    /**
+     * The tables of operator accounts. Only the keys (account names) of their rows are compared with the cluster's
+     * rows. To set up a cluster over SSH, an operator must first create an account on each node, so accounts with the
+     * same name are assumed to belong to the same person.
+     */
+    private static final Set<String> MATCHED_BY_NAME = Set.of("operators", "operators.ssh");
+
+    private final String invitation;
+    private final Function<byte[], CompletionStage<byte[]>> member;
+    private final JoinDataLossReport losses = new JoinDataLossReport();
+    private final Set<String> replaced = new TreeSet<>();
+
+    /** @param member sends an encoded {@link TableDiffProtocol.DiffRequest} to a member and returns the response */
+    JoinDataLossCheck(String invitation, Function<byte[], CompletionStage<byte[]>> member) {
+        this.invitation = invitation;
+        this.member = member;
+    }
+
+    /**
+     * Finds the local rows that the cluster lacks or stores with another value. Tables whose name begins with a dot are
+     * skipped, because the nodes generate their contents and no operator would miss them.
+     */
+    CompletionStage<JoinDataLossReport> run(Tables tables, Iterable<String> names) {
+        CompletionStage<Void> done = CompletableFuture.completedFuture(null);
+        for (String name : names) {
+            if (!name.equals(MembershipMetadataTable.TABLE)
+                    && !name.startsWith(".")
+                    && !TRANSIENT_TABLES.contains(name)) {
+                done = done.thenCompose(before -> table(name, tables.rows(name)));
+            }
+        }
+        return done.thenApply(all -> losses);
+    }
+
+    /**
+     * Returns the names of the operator accounts that exist both on this node and in the cluster. Joining replaces each
+     * of them with the cluster's account, which may have a different password.
+     */
+    Set<String> replaced() {
+        return replaced;
+    }
+
+    private CompletionStage<Void> byName(String name, List<Row> rows) {
+        Set<String> others = new TreeSet<>();
+        return each(TableDiffProtocol.requests(invitation, name, rows), (request, missing) -> others.addAll(missing))
+                .thenCompose(compared -> each(
+                        TableDiffProtocol.requests(
+                                invitation,
+                                TableDiffProtocol.KEYS_PREFIX + name,
+                                rows.stream()
+                                        .filter(row -> others.contains(row.key()))
+                                        .toList()),
+                        (request, missing) -> {
+                            losses.add(name, missing);
+                            missing.forEach(others::remove);
+                        }))
+                .thenRun(() -> replaced.addAll(others));
+    }
+
+    private CompletionStage<Void> table(String name, List<Row> rows) {
+        if (MATCHED_BY_NAME.contains(name)) {
+            return byName(name, rows);
+        }
+        if (rows.size() <= TableDiffProtocol.ROWS_PER_RANGE) {
+            return rowByRow(name, rows);
+        }
+        Set<String> different = new HashSet<>();
+        return each(TableDiffProtocol.ranges(invitation, name, rows), (request, missing) -> different.addAll(missing))
+                .thenCompose(known -> rowByRow(name, inside(different, rows)));
+    }
+
+    private CompletionStage<Void> rowByRow(String name, List<Row> rows) {
+        return each(
+                TableDiffProtocol.requests(invitation, name, rows), (request, missing) -> losses.add(name, missing));
+    }
+
+    /**
+     * Returns the rows that lie in the selected ranges. {@code rows} is divided into ranges of
+     * {@link TableDiffProtocol#ROWS_PER_RANGE} rows, and a range is selected if its last key is in {@code ends}.
+     */
+    private static List<Row> inside(Set<String> ends, List<Row> rows) {
+        List<Row> inside = new ArrayList<>();
+        for (int from = 0; from < rows.size(); from += TableDiffProtocol.ROWS_PER_RANGE) {
+            List<Row> range = rows.subList(from, Math.min(from + TableDiffProtocol.ROWS_PER_RANGE, rows.size()));
+            if (ends.contains(range.get(range.size() - 1).key())) {
+                inside.addAll(range);
+            }
+        }
+        return inside;
+    }
+
+    /** Processes a member's response to one comparison request. */
+    private interface ResponseHandler {
+        void read(TableDiffProtocol.DiffRequest request, List<String> missing);
+    }
+
+    private CompletionStage<Void> each(List<TableDiffProtocol.DiffRequest> requests, ResponseHandler reader) {
+        CompletionStage<Void> done = CompletableFuture.completedFuture(null);
+        for (TableDiffProtocol.DiffRequest request : requests) {
+            done = done.thenCompose(before -> member.apply(request.encode()))
+                    .thenAccept(answer -> reader.read(request, TableDiffProtocol.decode(answer)));
+        }
+        return done;
+    }
+}

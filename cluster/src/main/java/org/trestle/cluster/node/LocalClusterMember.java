@@ -1,0 +1,357 @@
+package org.trestle.cluster.node;
+
+import io.netty.channel.EventLoop;
+import java.io.IOException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.bus.PeerTransportNodeBus;
+import org.trestle.cluster.bus.UnacknowledgedFrameStore;
+import org.trestle.cluster.liveness.LeaseTiming;
+import org.trestle.cluster.liveness.Liveness;
+import org.trestle.cluster.log.DiskFullPeerNotifier;
+import org.trestle.cluster.log.LogStatus;
+import org.trestle.cluster.log.ReplicatedLog;
+import org.trestle.cluster.log.ReplicatedLogFactory;
+import org.trestle.cluster.membership.AdmissionProtocol;
+import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
+import org.trestle.cluster.membership.MemberListFile;
+import org.trestle.cluster.membership.MembershipMetadataTable;
+import org.trestle.cluster.membership.MembershipRequestHandler;
+import org.trestle.cluster.membership.TableDiffProtocol;
+import org.trestle.cluster.membership.TrustBundleStore;
+import org.trestle.cluster.pki.CertificateFingerprint;
+import org.trestle.cluster.pki.NodeIdentity;
+import org.trestle.cluster.state.MemberRecord;
+import org.trestle.cluster.state.MemberStatusListener;
+import org.trestle.cluster.state.StateHeapEstimator;
+import org.trestle.cluster.transport.PeerTransport;
+import org.trestle.cluster.transport.TlsCredential;
+
+/**
+ * This node as a member of one cluster: everything that runs under one identity, from opening its log to closing it.
+ */
+final class LocalClusterMember {
+    /** The logger name differs from the class name, so that operators' existing log filters keep working. */
+    private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.node.Life");
+
+    /** Limits how long an unresponsive peer can delay this node's shutdown. */
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
+
+    private final ClusterNodeDependencies components;
+    private final NodeIdentity identity;
+    private final TransportFactory.Link link;
+    private final ReplicatedLog log;
+    private final AddressBook addressBook;
+    private final boolean joining;
+    private final RaftMemberEpochView members;
+    private final Liveness liveness;
+    private final PeerTransportNodeBus bus;
+    private final UnacknowledgedFrameStore held;
+    private final LeaderTracker leaders;
+    private final NodeUpAnnouncer announcer;
+    private final StateNearlyFullLogger alarm;
+    private final List<ListenerRegistration> subscriptions = new ArrayList<>();
+    private final AtomicBoolean refreshing = new AtomicBoolean();
+    private volatile List<LogStatus.Member> configuration = List.of();
+    private volatile boolean closed;
+    private List<AdmissionProtocol.Member> known = List.of();
+
+    private LocalClusterMember(
+            ClusterNodeDependencies components,
+            NodeIdentity identity,
+            TransportFactory.Link link,
+            ReplicatedLog log,
+            AddressBook addressBook,
+            boolean joining) {
+        this.components = components;
+        this.identity = identity;
+        this.link = link;
+        this.log = log;
+        this.addressBook = addressBook;
+        this.joining = joining;
+        ClusterSettings settings = components.settings();
+        PeerTransport transport = link.transport();
+        alarm = new StateNearlyFullLogger(components.state()::use);
+        members = new RaftMemberEpochView(identity.node(), log, components.state());
+        MemberRecord record = new MemberRecord(identity.node(), settings.name(), settings.cluster(), settings.client());
+        LeaseTiming lease =
+                settings.lease().equals(LeaseTiming.LAN.lease()) ? LeaseTiming.LAN : LeaseTiming.of(settings.lease());
+        long stateLimit = StateHeapEstimator.stateLimit(Runtime.getRuntime().maxMemory());
+        announcer = new NodeUpAnnouncer(
+                components.nodes(),
+                components.tables(),
+                () -> components.state().memberRowsChange(identity.node(), stateLimit),
+                components.state()::level,
+                record);
+        EventLoop control = components.links().control();
+        liveness = Liveness.start(
+                transport.control(),
+                log,
+                members,
+                announcer,
+                lease,
+                components.timers().on(control),
+                control,
+                components.loop());
+        leaders = new LeaderTracker(
+                components.timers(), identity.node(), liveness::wasPaused, components.listeners()::elected);
+        bus = new PeerTransportNodeBus(
+                transport,
+                members,
+                () -> liveness.serving() ? liveness.epoch() : 0,
+                components.state()::appliedIndex,
+                components.timers(),
+                components.metrics());
+        held = new UnacknowledgedFrameStore(components.directories().current);
+        bus.resume(held, components.files());
+        components.bus().follow(bus);
+        components.rpc().follow(transport);
+        subscriptions.add(liveness.onServing(components.serving()::set));
+        subscriptions.add(liveness.onServing(now -> bus.checkEpochs()));
+        subscriptions.add(log.onChange(this::changed));
+        MemberEventReporter reporter = new MemberEventReporter(
+                identity.node(), settings.name(), components.state(), liveness, components.listeners());
+        DiskFullPeerNotifier.onReceived(transport, reporter::diskFull);
+        subscriptions.add(liveness.onServing(reporter::serving));
+        subscriptions.add(components.state().onNodes(reporter));
+        subscriptions.add(components.tables().watch(MembershipMetadataTable.TABLE, (before, after) -> refresh()));
+        subscriptions.add(components.state().onNodes(new MemberStatusListener() {
+            @Override
+            public void up(MemberRecord member, long epoch) {
+                refresh();
+                bus.checkEpochs();
+            }
+
+            @Override
+            public void lost(MemberRecord member, long index) {
+                bus.checkEpochs();
+            }
+
+            @Override
+            public void gone(NodeId node) {
+                refresh();
+                bus.checkEpochs();
+            }
+        }));
+        refresh();
+    }
+
+    /** Opens the identity and the log in the node's current cluster directory. */
+    static CompletionStage<LocalClusterMember> open(
+            ClusterNodeDependencies components,
+            MembershipRequestHandler requests,
+            ReplicatedLogFactory.Start startMode) {
+        ClusterDataDirectorySwitcher directories = components.directories();
+        NodeIdentity identity;
+        AddressBook addressBook;
+        ReplicatedLogFactory.Start start;
+        try {
+            identity = NodeIdentity.load(directories.current);
+            addressBook = new AddressBook(
+                    identity.node(), components.state(), components.tables(), MemberListFile.read(directories.current));
+            if (startMode == ReplicatedLogFactory.Start.JOIN) {
+                start = startMode;
+            } else {
+                start = directories.isBootstrapping()
+                        ? ReplicatedLogFactory.Start.BOOTSTRAP
+                        : ReplicatedLogFactory.Start.RESUME;
+            }
+        } catch (IOException unusable) {
+            return CompletableFuture.failedFuture(unusable);
+        }
+        return components
+                .links()
+                .listen(identity, components.settings().bind(), new JoinDispatcher(requests, components.trust()))
+                .thenCompose(link -> {
+                    PeerTransport transport = link.transport();
+                    transport.handle(
+                            MembershipRequestHandler.FORWARDED_ADMISSION, (from, body) -> requests.relayed(body));
+                    transport.handle(MembershipRequestHandler.REMOVE, (from, body) -> requests.remove(from));
+                    transport.handle(MembershipRequestHandler.MOVED, requests::moved);
+                    transport.addresses(
+                            addressBook.addresses(addressBook.contacts(UnavailableReplicatedLog.INSTANCE.status())));
+                    return components
+                            .engine()
+                            .open(
+                                    identity.node(),
+                                    directories.current.resolve("log"),
+                                    start,
+                                    transport,
+                                    components.state(),
+                                    components.settings().tuning(),
+                                    components.timers().on(components.links().control()))
+                            .thenApply(log -> new LocalClusterMember(
+                                    components,
+                                    identity,
+                                    link,
+                                    log,
+                                    addressBook,
+                                    start == ReplicatedLogFactory.Start.JOIN))
+                            .exceptionallyCompose(failure -> link.close()
+                                    .handle((closed, second) -> failure)
+                                    .thenCompose(CompletableFuture::failedFuture));
+                });
+    }
+
+    /**
+     * Handles a change of the log's status. It runs after every applied batch, so it must be cheap if the members have
+     * not changed.
+     */
+    private void changed(LogStatus status) {
+        leaders.update(status, liveness::sinceHeard);
+        alarm.check();
+        if (!status.members().equals(configuration)) {
+            configuration = status.members();
+            refresh();
+        }
+    }
+
+    private void refresh() {
+        if (refreshing.compareAndSet(false, true)) {
+            components.links().control().execute(this::refreshNow);
+        }
+    }
+
+    /**
+     * Updates the transport's address book and the member list file. Runs on the control event loop, where client work
+     * cannot delay it, because elections need the addresses.
+     */
+    private void refreshNow() {
+        refreshing.set(false);
+        LogStatus status = log.status();
+        List<AdmissionProtocol.Member> contacts = addressBook.contacts(status);
+        if (closed || contacts.equals(known)) {
+            return;
+        }
+        known = contacts;
+        link.transport().addresses(addressBook.addresses(contacts));
+        if (!contacts.isEmpty()) {
+            components.files().execute(() -> file(contacts));
+        }
+    }
+
+    private void file(List<AdmissionProtocol.Member> contacts) {
+        if (closed) {
+            return; // Write nothing after closing: the directory may belong to the node's next cluster by now.
+        }
+        try {
+            MemberListFile.write(components.directories().current, contacts);
+        } catch (IOException failure) {
+            LOG.warn("cannot write the member list file; the previous list remains in use: {}", failure.getMessage());
+        }
+    }
+
+    NodeId self() {
+        return identity.node();
+    }
+
+    String caFingerprint() {
+        return CertificateFingerprint.of(identity.authorities().get(0));
+    }
+
+    /** Returns the credential that this node presents to its peers. */
+    TlsCredential credential() {
+        List<X509Certificate> chain = new ArrayList<>(List.of(identity.certificate()));
+        chain.addAll(identity.authorities());
+        return new TlsCredential(identity.key(), chain);
+    }
+
+    ReplicatedLog log() {
+        return log;
+    }
+
+    PeerTransport transport() {
+        return link.transport();
+    }
+
+    Liveness liveness() {
+        return liveness;
+    }
+
+    /** Returns whether the other members may have an outdated name or address for this node. */
+    boolean moved(AdmissionProtocol.Member now) {
+        AdmissionProtocol.@Nullable Member known = addressBook.find(identity.node());
+        return known != null && !known.equals(now);
+    }
+
+    /** Returns whether this node joined its current cluster, as opposed to creating it. */
+    boolean joining() {
+        return joining;
+    }
+
+    /** Returns why this node and its cluster reject each other, or an empty string if they do not. */
+    String problem() {
+        String clock = link.transport().trustProblem();
+        return clock == null ? announcer.rejection() : clock;
+    }
+
+    LeaderTracker leaders() {
+        return leaders;
+    }
+
+    AddressBook addressBook() {
+        return addressBook;
+    }
+
+    /** Waits for frames in flight to be acknowledged, fences the node, and stops it. The state is empty afterwards. */
+    CompletionStage<Void> close() {
+        closed = true;
+        return bus.settled(DRAIN_TIMEOUT).thenComposeAsync(settled -> stop(), components.loop());
+    }
+
+    private CompletionStage<Void> stop() {
+        subscriptions.forEach(ListenerRegistration::close);
+        components.loop().execute(() -> components.serving().set(false));
+        liveness.close();
+        components.rpc().follow(null);
+        // Close the bus after the log, because stanzas that the closing log rejects are handed to the bus, which saves
+        // them.
+        return log.close()
+                .handle((closed, failure) -> bus.close(held, components.files()))
+                .thenCompose(stage -> stage)
+                .handle((kept, failure) -> {
+                    components.bus().follow(null);
+                    return link.close();
+                })
+                .thenCompose(stage -> stage)
+                .thenRun(() -> components.state().reset());
+    }
+
+    /** Dispatches the requests of joining nodes. */
+    private record JoinDispatcher(MembershipRequestHandler requests, TrustBundleStore trust)
+            implements TransportFactory.JoinHandler {
+        @Override
+        public List<String> subjects() {
+            return List.of(
+                    AdmissionProtocol.SUBJECT,
+                    TableDiffProtocol.SUBJECT,
+                    MembershipRequestHandler.STATUS_QUERY,
+                    MembershipRequestHandler.CLUSTERED);
+        }
+
+        @Override
+        public boolean open() {
+            return requests.expectsNonMembers();
+        }
+
+        @Override
+        public CompletionStage<byte[]> answer(String subject, byte[] body, byte[] binding, boolean trusted) {
+            return switch (subject) {
+                case AdmissionProtocol.SUBJECT -> requests.handleAdmission(body, binding, trusted);
+                case TableDiffProtocol.SUBJECT -> requests.compare(body, binding, trusted);
+                case MembershipRequestHandler.CLUSTERED -> requests.clustered(trusted);
+                default -> requests.handleStatusQuery(body);
+            };
+        }
+    }
+}

@@ -1,0 +1,340 @@
+package org.trestle.cluster.node;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.EventLoop;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.CommittedStoreWriteSink;
+import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.log.LogStatus;
+import org.trestle.cluster.log.ReplicatedLog;
+import org.trestle.cluster.log.ReplicatedLogFactory;
+import org.trestle.cluster.membership.AdmissionProtocol;
+import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
+import org.trestle.cluster.membership.CrashPoint;
+import org.trestle.cluster.membership.JoinLeaveNodeOperations;
+import org.trestle.cluster.membership.MembershipMetadataTable;
+import org.trestle.cluster.membership.MembershipRequestHandler;
+import org.trestle.cluster.membership.TrustBundleStore;
+import org.trestle.cluster.state.ApplyBarrier;
+import org.trestle.cluster.state.ClusterState;
+import org.trestle.cluster.state.MemberCommandSubmitter;
+import org.trestle.cluster.state.StandbySelector;
+import org.trestle.cluster.state.StateMachineSessionDirectory;
+import org.trestle.cluster.state.StateMachineTables;
+import org.trestle.cluster.state.StateMeters;
+import org.trestle.cluster.time.Timers;
+import org.trestle.cluster.transport.TlsCredential;
+
+/**
+ * Implements the operations that the join and leave procedures perform on the local node. It holds the
+ * {@link LocalClusterMember} for the current cluster, and the components that survive a switch to another cluster.
+ */
+final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
+
+    private final ClusterNodeDependencies components;
+    private final MembershipRequestHandler requests;
+    private final ClusterSessionDirectory directory;
+    private final SecureRandom random = new SecureRandom();
+    private volatile Supplier<@Nullable TlsCredential> services = () -> null;
+    private volatile @Nullable LocalClusterMember currentMember;
+    private volatile @Nullable NodeId last;
+    private volatile @Nullable String notice;
+    private volatile @Nullable LogSalvager salvage;
+
+    LocalJoinLeaveOperations(
+            ClusterSettings settings,
+            EventLoop loop,
+            Timers timers,
+            ReplicatedLogFactory engine,
+            MeterRegistry metrics,
+            TransportFactory links,
+            Executor files,
+            CrashPoint crashes,
+            CommittedStoreWriteSink records) {
+        ClusterState state = new ClusterState(Runtime.getRuntime().maxMemory());
+        state.recordSink(records);
+        StateMachineTables tables = new StateMachineTables(state, this::log, this::awaitAppliedOnMembers);
+        metrics.gauge("cluster.state.bytes", state, now -> now.use().bytes());
+        metrics.gauge("cluster.state.limit", state, now -> now.use().limit());
+        requests = new MembershipRequestHandler(this, crashes);
+        components = new ClusterNodeDependencies(
+                settings,
+                new ClusterDataDirectorySwitcher(settings.data()),
+                engine,
+                links,
+                timers,
+                loop,
+                files,
+                metrics,
+                state,
+                tables,
+                new MemberCommandSubmitter(this::log),
+                new StandbySelector(state, tables, this::self),
+                new TrustBundleStore(tables, () -> services.get(), this::credential),
+                new DelegatingBus(),
+                new DelegatingRpc(),
+                new NodeAvailabilityTracker(loop),
+                new ClusterListeners());
+        StateMeters.register(state, metrics, components.serving()::serving);
+        directory = new StateMachineSessionDirectory(state, this::log, this::self, new ApplyBarrier() {
+            @Override
+            public CompletionStage<Void> awaitAppliedEverywhere(long index) {
+                return LocalJoinLeaveOperations.this.awaitAppliedOnMembers(index);
+            }
+
+            @Override
+            public CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
+                return whileMember(now -> now.liveness().awaitAppliedEverywhere(index, owner));
+            }
+        });
+    }
+
+    ClusterNodeDependencies components() {
+        return components;
+    }
+
+    ClusterSessionDirectory directory() {
+        return directory;
+    }
+
+    private @Nullable TlsCredential credential() {
+        LocalClusterMember now = currentMember;
+        return now == null ? null : now.credential();
+    }
+
+    void services(Supplier<@Nullable TlsCredential> certificate) {
+        services = certificate;
+    }
+
+    boolean hasValidLease() {
+        LocalClusterMember now = currentMember;
+        return now != null && now.liveness().serving();
+    }
+
+    private CompletionStage<Void> awaitAppliedOnMembers(long index) {
+        return whileMember(now -> now.liveness().awaitAppliedEverywhere(index));
+    }
+
+    private CompletionStage<Void> whileMember(Function<LocalClusterMember, CompletionStage<Void>> task) {
+        LocalClusterMember now = currentMember;
+        return now == null
+                ? CompletableFuture.failedFuture(
+                        new ClusterUnavailableException("this node is joining or leaving a cluster"))
+                : task.apply(now);
+    }
+
+    @Override
+    public Path data() {
+        return components.settings().data();
+    }
+
+    @Override
+    public NodeId self() {
+        LocalClusterMember now = currentMember;
+        NodeId known = now == null ? last : now.self();
+        if (known == null) {
+            throw new IllegalStateException("the node is not open yet");
+        }
+        return known;
+    }
+
+    @Override
+    public String caFingerprint() {
+        LocalClusterMember now = currentMember;
+        return now == null ? "" : now.caFingerprint();
+    }
+
+    @Override
+    public String name() {
+        return components.settings().name();
+    }
+
+    @Override
+    public NodeAddress cluster() {
+        return components.settings().cluster();
+    }
+
+    @Override
+    public NodeAddress client() {
+        return components.settings().client();
+    }
+
+    @Override
+    public ClusterStatus status() {
+        return ClusterStatusBuilder.of(components, currentMember, self(), notice);
+    }
+
+    @Override
+    public Tables tables() {
+        return components.tables();
+    }
+
+    @Override
+    public Set<String> tableNames() {
+        return components.state().tableNames();
+    }
+
+    @Override
+    public @Nullable LatestStoreWritePosition forkRecords() throws IOException {
+        return components.state().forkRecords(random.nextLong());
+    }
+
+    @Override
+    public ReplicatedLog log() {
+        LocalClusterMember now = currentMember;
+        return now == null ? UnavailableReplicatedLog.INSTANCE : now.log();
+    }
+
+    @Override
+    public Timers timers() {
+        return components.timers();
+    }
+
+    @Override
+    public SecureRandom random() {
+        return random;
+    }
+
+    @Override
+    public Executor files() {
+        return components.files();
+    }
+
+    @Override
+    public CompletionStage<byte[]> callMember(NodeId member, String subject, byte[] body) {
+        LocalClusterMember now = currentMember;
+        return now == null
+                ? CompletableFuture.failedFuture(
+                        new ClusterUnavailableException("this node is joining or leaving a cluster"))
+                : now.transport().request(member, subject, body, REQUEST_TIMEOUT);
+    }
+
+    @Override
+    public CompletionStage<Void> forget(NodeId node) {
+        return components.nodes().gone(node).thenAccept(result -> {});
+    }
+
+    @Override
+    public CompletionStage<Void> awaitServing(Duration timeout) {
+        CompletableFuture<Void> serves = new CompletableFuture<>();
+        ListenerRegistration listening = components.serving().listen(now -> {
+            if (now) {
+                serves.complete(null);
+            }
+        });
+        Timers.Timer timer = components
+                .timers()
+                .after(
+                        timeout,
+                        () -> serves.completeExceptionally(
+                                new TimeoutException("this node does not serve after " + timeout.toSeconds() + " s")));
+        return serves.whenComplete((done, late) -> {
+            timer.cancel();
+            listening.close();
+        });
+    }
+
+    @Override
+    public CompletionStage<Void> recoverFromLocalLog() {
+        return stop().thenComposeAsync(
+                        stopped -> {
+                            LogSalvager reading = new LogSalvager(components, self());
+                            salvage = reading;
+                            return reading.read();
+                        },
+                        components.files());
+    }
+
+    @Override
+    public CompletionStage<Void> stop() {
+        LogSalvager reading = salvage;
+        salvage = null;
+        if (reading != null) {
+            return reading.close();
+        }
+        LocalClusterMember now = currentMember;
+        if (now == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        last = now.self();
+        currentMember = null;
+        return now.close();
+    }
+
+    @Override
+    public CompletionStage<Void> start(ReplicatedLogFactory.Start startMode) {
+        if (currentMember != null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return LocalClusterMember.open(components, requests, startMode).thenAccept(opened -> currentMember = opened);
+    }
+
+    @Override
+    public Collection<NodeId> others() {
+        List<NodeId> others = new ArrayList<>();
+        for (LogStatus.Member member : log().status().members()) {
+            if (!member.id().equals(self())) {
+                others.add(member.id());
+            }
+        }
+        return others;
+    }
+
+    /**
+     * Sends this node's address to another member if the cluster has an outdated address for it. The stage completes
+     * normally even if no member is reachable.
+     */
+    CompletionStage<Void> announceAddress() {
+        LocalClusterMember now = currentMember;
+        AdmissionProtocol.Member ownRecord = new AdmissionProtocol.Member(self(), name(), cluster(), client());
+        if (now == null || !now.moved(ownRecord)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletionStage<byte[]> sent =
+                CompletableFuture.failedFuture(new ClusterUnavailableException("no other member to notify"));
+        for (NodeId other : others()) {
+            sent = sent.exceptionallyCompose(failure ->
+                    callMember(other, MembershipRequestHandler.MOVED, MembershipRequestHandler.moved(ownRecord)));
+        }
+        return sent.handle((heard, failure) -> null);
+    }
+
+    /**
+     * Deletes the temporary row that published this node's address while it was joining or changing its address. The
+     * row is obsolete once the node serves, because the log entry that declares the node up contains its addresses.
+     */
+    void settled() {
+        Change done = MembershipMetadataTable.settled(tables(), self());
+        if (!done.ops().isEmpty()) {
+            tables().commit(done);
+        }
+    }
+
+    @Override
+    public void notice(@Nullable String message) {
+        notice = message;
+    }
+}

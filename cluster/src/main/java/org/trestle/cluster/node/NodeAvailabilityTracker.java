@@ -1,0 +1,41 @@
+package org.trestle.cluster.node;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.trestle.cluster.api.ListenerRegistration;
+
+/**
+ * Tracks whether this node serves clients, also while it switches clusters. Listeners receive each change once, in
+ * order, on one event loop.
+ */
+final class NodeAvailabilityTracker {
+    private final Executor loop;
+    private final List<Consumer<Boolean>> listeners = new ArrayList<>();
+    private volatile boolean serving;
+
+    NodeAvailabilityTracker(Executor loop) {
+        this.loop = loop;
+    }
+
+    boolean serving() {
+        return serving;
+    }
+
+    /** Updates the state and notifies the listeners. Must be called on the listeners' event loop. */
+    void set(boolean nowServing) {
+        if (nowServing != serving) {
+            serving = nowServing;
+            List.copyOf(listeners).forEach(listener -> listener.accept(nowServing));
+        }
+    }
+
+    ListenerRegistration listen(Consumer<Boolean> listener) {
+        loop.execute(() -> {
+            listeners.add(listener);
+            listener.accept(serving);
+        });
+        return () -> loop.execute(() -> listeners.remove(listener));
+    }
+}

@@ -1,0 +1,100 @@
+package org.trestle.cluster.node;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.liveness.LivenessCommands;
+import org.trestle.cluster.state.MemberCommandSubmitter;
+import org.trestle.cluster.state.MemberRecord;
+
+/**
+ * Commits the log entry that declares this node up, with its currently configured name and addresses. Also records how
+ * much memory the node allows for the replicated state.
+ */
+final class NodeUpAnnouncer implements LivenessCommands {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeUpAnnouncer.class);
+
+    private final MemberCommandSubmitter nodes;
+    private final Tables tables;
+    private final Supplier<@Nullable Change> memory;
+    private final MemberRecord self;
+    private final IntSupplier level;
+
+    /**
+     * Whether this process has already committed an entry that declares the node up. If so, the node's sessions in the
+     * session directory were created by this process and are still in its memory.
+     */
+    private volatile boolean hasAnnounced;
+
+    private volatile String rejection = "";
+
+    /**
+     * Creates an announcer for the member {@code self}.
+     *
+     * @param memory supplies a change that records this node's memory limit, or null if the limit is already recorded.
+     *     The change is committed before the node counts as up
+     */
+    NodeUpAnnouncer(
+            MemberCommandSubmitter nodes,
+            Tables tables,
+            Supplier<@Nullable Change> memory,
+            IntSupplier level,
+            MemberRecord self) {
+        this.level = level;
+        this.nodes = nodes;
+        this.tables = tables;
+        this.memory = memory;
+        this.self = self;
+    }
+
+    @Override
+    public CompletionStage<Long> announce() {
+        Change change = memory.get();
+        CompletionStage<?> recorded = change == null ? CompletableFuture.completedFuture(null) : tables.commit(change);
+        return recorded.thenCompose(done -> beginEpoch()).thenCompose(result -> {
+            if (result.done()) {
+                hasAnnounced = true;
+                rejection = "";
+                return CompletableFuture.completedFuture(result.index());
+            }
+            String reason = switch (result.verdict()) {
+                case ADDRESS_TAKEN ->
+                    "node " + result.detail() + " has the address " + self.cluster()
+                            + " and is up: give one of the two another address";
+                case REMOVED -> "this node was removed from the cluster";
+                default -> result.detail();
+            };
+            if (!reason.equals(rejection)) {
+                rejection = reason;
+                LOG.warn("the cluster rejected this node's announcement: {}", reason);
+            }
+            return CompletableFuture.failedFuture(new ClusterUnavailableException(reason));
+        });
+    }
+
+    private CompletionStage<MemberCommandSubmitter.Result> beginEpoch() {
+        return hasAnnounced && level.getAsInt() >= Cluster.RESOURCE_LIMITS ? nodes.recovered(self) : nodes.up(self);
+    }
+
+    @Override
+    public CompletionStage<Void> declareLost(NodeId node, long epoch) {
+        return nodes.lost(node, epoch).thenAccept(result -> {});
+    }
+
+    /**
+     * Returns why the cluster rejected this node's latest announcement that it is up, or an empty string if the
+     * announcement was accepted.
+     */
+    String rejection() {
+        return rejection;
+    }
+}

@@ -1,0 +1,254 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.cluster.MemberId;
+import io.atomix.protocols.raft.RaftError;
+import io.atomix.protocols.raft.RaftServer;
+import io.atomix.protocols.raft.cluster.RaftMember;
+import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
+import io.atomix.protocols.raft.impl.RaftContext;
+import io.atomix.protocols.raft.protocol.AppendRequest;
+import io.atomix.protocols.raft.protocol.CommandRequest;
+import io.atomix.protocols.raft.protocol.CommandResponse;
+import io.atomix.protocols.raft.protocol.ConfigureRequest;
+import io.atomix.protocols.raft.protocol.InstallRequest;
+import io.atomix.protocols.raft.protocol.JoinRequest;
+import io.atomix.protocols.raft.protocol.KeepAliveRequest;
+import io.atomix.protocols.raft.protocol.LeaveRequest;
+import io.atomix.protocols.raft.protocol.LeaveResponse;
+import io.atomix.protocols.raft.protocol.OpenSessionRequest;
+import io.atomix.protocols.raft.protocol.PollRequest;
+import io.atomix.protocols.raft.protocol.RaftResponse;
+import io.atomix.protocols.raft.protocol.ReconfigureRequest;
+import io.atomix.protocols.raft.protocol.VoteRequest;
+import io.atomix.protocols.raft.storage.system.Configuration;
+import io.atomix.storage.StorageException;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * Dispatches every incoming Raft message through the safety guards to Atomix's current role, on the Raft thread. A disk
+ * failure stops the process.
+ */
+final class RaftMessageDispatcher {
+    /** Asks the leader for the voters in its stored configuration. The response is their IDs, separated by spaces. */
+    static final String VOTERS = "voters";
+
+    /** Sent by a node that has just started. A leader responds with a heartbeat. */
+    static final String MEMBER_STARTED = "hello";
+
+    /** The logger name differs from the class name, so that operators' existing log filters keep working. */
+    private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.raft.RaftDoor");
+
+    private final RaftContext raft;
+    private final Dependencies dependencies;
+    private final GroupCommit groupCommit;
+    private volatile long settledAt = Long.MAX_VALUE;
+
+    /** The objects that {@link RaftMessageDispatcher} needs to handle messages. */
+    record Dependencies(
+            AppendHandler appends,
+            CommitNotifier commitNotifier,
+            PreVotePolicy preVotes,
+            LeadershipTransfer leadershipTransfer,
+            HeartbeatScheduler heartbeats,
+            QuorumContactTracker clock,
+            DeduplicatingStateMachine replica,
+            DiskSpaceGuard space,
+            ProcessHalter halt,
+            Timers timers) {}
+
+    RaftMessageDispatcher(RaftContext raft, Dependencies dependencies) {
+        this.raft = raft;
+        this.dependencies = dependencies;
+        this.groupCommit = new GroupCommit(raft.getThreadContext(), dependencies.timers()::nanos);
+    }
+
+    /**
+     * Called on the Raft thread when this node becomes leader. The new leader accepts commands once it has applied the
+     * entries already in its log.
+     */
+    void becameLeader() {
+        settledAt = raft.getLogWriter().getLastIndex();
+        dependencies.clock.lead(dependencies.timers.nanos());
+    }
+
+    /** Returns whether this node is the leader and has applied all entries from earlier terms. Thread-safe. */
+    boolean settled() {
+        return raft.getRole() == RaftServer.Role.LEADER && raft.getLastApplied() >= settledAt;
+    }
+
+    CompletableFuture<RaftCodec.Envelope> serve(MemberId from, RaftCodec.Envelope message) {
+        CompletableFuture<RaftCodec.Envelope> answer = new CompletableFuture<>();
+        raft.getThreadContext().execute(() -> {
+            if (message.message() instanceof CommandRequest && settled()) {
+                groupCommit.add(from, () -> handle(from, message, answer));
+            } else {
+                handle(from, message, answer);
+            }
+        });
+        return answer;
+    }
+
+    private void handle(MemberId from, RaftCodec.Envelope message, CompletableFuture<RaftCodec.Envelope> answer) {
+        try {
+            CompletableFuture<?> admitted = admit(from, message);
+            if (message.message() instanceof CommandRequest) {
+                dependencies.commitNotifier.appended(from);
+                // The future completes when the command is committed. Before responding, record in the FlushedIndexFile
+                // that the log is on disk up to this entry.
+                admitted.whenCompleteAsync(
+                        (response, error) -> {
+                            dependencies.commitNotifier.answered(from);
+                            dependencies.appends.markCommitted();
+                            answer(answer, response, error);
+                        },
+                        raft.getThreadContext());
+            } else {
+                admitted.whenComplete((response, error) -> answer(answer, response, error));
+            }
+        } catch (StorageException failure) {
+            LOG.error(
+                    "Disk failure: the log in {} cannot be written; this node stops",
+                    raft.getStorage().directory(),
+                    failure);
+            dependencies.halt.halt("the log cannot be written: " + failure);
+            answer.completeExceptionally(failure);
+        } catch (DiskSpaceGuard.Full stopping) {
+            answer.completeExceptionally(stopping);
+        } catch (RuntimeException failure) {
+            LOG.error("A Raft message from node={} could not be handled", from.id(), failure);
+            answer.completeExceptionally(failure);
+        }
+    }
+
+    private void answer(CompletableFuture<RaftCodec.Envelope> answer, Object response, @Nullable Throwable error) {
+        if (error != null) {
+            answer.completeExceptionally(error);
+        } else {
+            answer.complete(new RaftCodec.Envelope(response, raft.getTerm(), raft.getCommitIndex()));
+        }
+    }
+
+    private CompletableFuture<?> admit(MemberId from, RaftCodec.Envelope envelope) {
+        Object message = envelope.message();
+        RaftMemberContext member = raft.getCluster().getMemberState(from);
+        if (member == null
+                && dependencies.replica.retired(MemberIds.node(from))
+                && !(message instanceof LeaveRequest)) {
+            return CompletableFuture.completedFuture(RaftMessageSender.RETIRED);
+        }
+        if (member != null && member.getFailureCount() > 0) {
+            // A message from the member shows that it is reachable again, so reset its failure count. Otherwise the
+            // leader would back off for up to a minute before contacting it.
+            member.resetFailureCount();
+        }
+        if (message instanceof AppendRequest request) {
+            dependencies.space.check();
+            return dependencies.appends.append(request, envelope.first());
+        } else if (message instanceof PollRequest request) {
+            return dependencies.preVotes.poll(request, envelope.first() == 1);
+        } else if (message instanceof VoteRequest request) {
+            return dependencies.preVotes.vote(request);
+        } else if (message instanceof InstallRequest request) {
+            dependencies.space.check();
+            dependencies.clock.heardLeader(dependencies.timers.nanos(), 0);
+            return raft.getRaftRole().onInstall(request);
+        } else if (message instanceof ConfigureRequest request) {
+            return raft.getRaftRole().onConfigure(request);
+        } else if (message instanceof String controlMessage) {
+            return controlMessage(from, controlMessage, envelope.first());
+        }
+        return member(message);
+    }
+
+    private CompletableFuture<String> controlMessage(MemberId from, String controlMessage, long term) {
+        switch (controlMessage) {
+            case LeadershipTransfer.RELEASE -> dependencies.leadershipTransfer.onRelease(from, term);
+            case LeadershipTransfer.START_ELECTION -> {
+                return CompletableFuture.completedFuture(dependencies.leadershipTransfer.onElectionRequest(from, term));
+            }
+            case VOTERS -> {
+                return voters();
+            }
+            case MEMBER_STARTED -> dependencies.heartbeats.onMemberStarted(from);
+            default -> throw new IllegalArgumentException("unexpected control message " + controlMessage);
+        }
+        return CompletableFuture.completedFuture("");
+    }
+
+    /**
+     * Returns the stored voters. The in-memory configuration is unreliable, because Atomix changes a member before the
+     * change is committed.
+     */
+    private CompletableFuture<String> voters() {
+        Configuration stored = raft.getMetaStore().loadConfiguration();
+        if (!settled() || stored == null) {
+            return CompletableFuture.failedFuture(new IllegalStateException("this node is not the leader"));
+        }
+        return CompletableFuture.completedFuture(stored.members().stream()
+                .filter(member -> member.getType() == RaftMember.Type.ACTIVE)
+                .map(member -> member.memberId().id())
+                .collect(Collectors.joining(" ")));
+    }
+
+    private CompletableFuture<?> member(Object message) {
+        if (message instanceof JoinRequest request) {
+            return dependencies.replica.retired(MemberIds.node(request.member().memberId()))
+                    ? CompletableFuture.completedFuture(RaftMessageSender.RETIRED)
+                    : raft.getRaftRole().onJoin(request);
+        } else if (message instanceof ReconfigureRequest request) {
+            return raft.getRaftRole().onReconfigure(request);
+        } else if (message instanceof LeaveRequest request) {
+            return leave(request);
+        }
+        return client(message);
+    }
+
+    private CompletableFuture<?> leave(LeaveRequest request) {
+        MemberId leaving = request.member().memberId();
+        if (raft.getRole() != RaftServer.Role.LEADER) {
+            return raft.getRaftRole().onLeave(request);
+        }
+        if (leaving.equals(raft.getCluster().getMember().memberId())) {
+            dependencies.leadershipTransfer.begin(); // Transfer leadership first; the next leader removes this node.
+            return CompletableFuture.failedFuture(
+                    new IllegalStateException("the leader hands over before it leaves; ask the next leader"));
+        }
+        Configuration known = raft.getCluster().getConfiguration();
+        if (raft.getCluster().getMember(leaving) == null && known.index() <= raft.getCommitIndex()) {
+            return CompletableFuture.completedFuture(LeaveResponse.builder()
+                    .withStatus(RaftResponse.Status.OK)
+                    .withIndex(known.index())
+                    .withTerm(known.term())
+                    .withTime(known.time())
+                    .withMembers(known.members())
+                    .build());
+        }
+        return raft.getRaftRole().onLeave(request);
+    }
+
+    private CompletableFuture<?> client(Object message) {
+        boolean ready = raft.getState() == RaftContext.State.READY && settled();
+        if (message instanceof CommandRequest request) {
+            dependencies.space.check();
+            return ready
+                    ? raft.getRaftRole().onCommand(request)
+                    : CompletableFuture.completedFuture(CommandResponse.builder()
+                            .withStatus(RaftResponse.Status.ERROR)
+                            .withError(RaftError.Type.ILLEGAL_MEMBER_STATE)
+                            .build());
+        } else if (!ready) {
+            return CompletableFuture.failedFuture(new IllegalStateException("this node is not the leader"));
+        } else if (message instanceof OpenSessionRequest request) {
+            return raft.getRaftRole().onOpenSession(request);
+        } else if (message instanceof KeepAliveRequest request) {
+            return raft.getRaftRole().onKeepAlive(request);
+        }
+        throw new IllegalArgumentException(
+                "unexpected message " + message.getClass().getName());
+    }
+}

@@ -1,0 +1,78 @@
+package org.trestle.cluster.transport;
+
+import io.netty.buffer.ByteBuf;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The frame on the wire: u32 length of what follows, u8 kind, u8 length of the subject, the subject in ASCII, u64
+ * request id, body. All numbers are big-endian.
+ */
+final class FrameWireFormat {
+    static final int LENGTH = 4;
+    static final int MAX_SUBJECT_LENGTH = 64;
+    /** Size of the fields that every frame has after its length: kind, subject length and request ID. */
+    static final int FIXED = 1 + 1 + 8;
+    /** Maximum frame size until the peer's greeting has arrived. */
+    static final int MAX_HELLO_BYTES = 256;
+
+    /**
+     * The newest and the oldest version of the inter-node protocol that this node supports. The connecting node sends
+     * both and gets the newest common version, so that consecutive releases can form one cluster.
+     */
+    static final int VERSION = 2;
+
+    static final int OLDEST = 2;
+
+    /**
+     * Optional fourth byte of a greeting. It marks a link for Raft and failure detection (the control plane). Releases
+     * without a control plane ignore it.
+     */
+    static final int CONTROL_LINK = 1;
+
+    /**
+     * A value for the optional fourth byte of a link's greeting (its first frame). The next two bytes hold the number
+     * of the sender's event loop, and the receiver is asked to read the link on its own event loop with the same
+     * number. With the loops paired in this way, acknowledgements arrive directly on the loop that waits for them, and
+     * no second thread has to be woken. Earlier releases ignore this value.
+     */
+    static final int PAIRED_LINK = 2;
+
+    private FrameWireFormat() {}
+
+    /** Returns the newest version that both this node and the given range support, or 0 if there is none. */
+    static int common(int newest, int oldest) {
+        int version = Math.min(newest, VERSION);
+        return version >= Math.max(oldest, OLDEST) ? version : 0;
+    }
+
+    /** Returns the operator message for a node that has no protocol version in common with this one. */
+    static String incompatibleMessage(int version) {
+        return "it speaks version " + version + " of the protocol between nodes, and this node version " + VERSION
+                + ": these two releases form no cluster; stop all nodes, then start them all with one release";
+    }
+
+    /** Returns the size in bytes of the header of a frame with this {@code subject}. */
+    static int overhead(String subject) {
+        return LENGTH + FIXED + subject.length();
+    }
+
+    static void head(ByteBuf out, FrameKind kind, String subject, long id, int bodyLength) {
+        out.writeInt(FIXED + subject.length() + bodyLength);
+        out.writeByte(kind.code());
+        out.writeByte(subject.length());
+        out.writeCharSequence(subject, StandardCharsets.US_ASCII);
+        out.writeLong(id);
+    }
+
+    static String subject(String subject) {
+        if (subject.isEmpty() || subject.length() > MAX_SUBJECT_LENGTH) {
+            throw new IllegalArgumentException("a subject is 1 to " + MAX_SUBJECT_LENGTH + " characters: " + subject);
+        }
+        for (int i = 0; i < subject.length(); i++) {
+            if (subject.charAt(i) <= ' ' || subject.charAt(i) > '~') {
+                throw new IllegalArgumentException("a subject is ASCII without spaces: " + subject);
+            }
+        }
+        return subject;
+    }
+}

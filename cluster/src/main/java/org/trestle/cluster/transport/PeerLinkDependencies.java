@@ -1,0 +1,152 @@
+package org.trestle.cluster.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelConfig;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoEventLoopGroup;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.nio.NioChannelOption;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.stream.StreamSupport;
+import jdk.net.ExtendedSocketOptions;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.time.Timers;
+
+/** The state shared by all links of one transport. */
+final class PeerLinkDependencies {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerLinkDependencies.class);
+
+    final EventLoopGroup group;
+    final List<EventLoop> dataLoops;
+    final @Nullable ControlPlaneEventLoops threads;
+    final Timers timers;
+    final TransportLimits limits;
+    final TransportMeters meters;
+    final AddressLookup lookup = new AddressLookup();
+    final Map<String, BiFunction<NodeId, byte[], CompletionStage<byte[]>>> handlers = new ConcurrentHashMap<>();
+    final Map<String, BiConsumer<NodeId, ByteBuf>> messageHandlers = new ConcurrentHashMap<>();
+    final List<Consumer<NodeId>> refusedListeners = new CopyOnWriteArrayList<>();
+
+    /** Notified when a peer has connected to this node. */
+    volatile Consumer<NodeId> onInboundLink = node -> {};
+
+    /** Peers with an incompatible protocol version, each of which is logged once. */
+    private final Set<NodeId> incompatible = ConcurrentHashMap.newKeySet();
+
+    private final boolean epoll;
+    private volatile PeerTls tls;
+    private volatile Map<NodeId, Peer> addressBook = Map.of();
+
+    PeerLinkDependencies(
+            EventLoopGroup group,
+            @Nullable ControlPlaneEventLoops threads,
+            Timers timers,
+            TransportLimits limits,
+            TransportMeters meters,
+            TransportIdentity identity) {
+        this.group = group;
+        this.dataLoops = StreamSupport.stream(group.spliterator(), false)
+                .map(EventLoop.class::cast)
+                .toList();
+        this.threads = threads;
+        this.timers = timers;
+        this.limits = limits;
+        this.meters = meters;
+        this.tls = new PeerTls(identity, timers::now);
+        this.epoll = epoll(group);
+    }
+
+    boolean isControl(EventLoop loop) {
+        return threads != null && threads.control() == loop;
+    }
+
+    PeerTls tls() {
+        return tls;
+    }
+
+    void identity(TransportIdentity identity) {
+        tls = new PeerTls(identity, timers::now);
+    }
+
+    Map<NodeId, Peer> addressBook() {
+        return addressBook;
+    }
+
+    void addressBook(Map<NodeId, Peer> next) {
+        addressBook = Map.copyOf(next);
+    }
+
+    @Nullable
+    Peer peer(NodeId node) {
+        return addressBook.get(node);
+    }
+
+    /** Logs once that a member has an incompatible protocol version. */
+    void incompatible(Peer peer, int version) {
+        if (incompatible.add(peer.node())) {
+            LOG.warn("{}: {}", peer, FrameWireFormat.incompatibleMessage(version));
+        }
+    }
+
+    /** Notes that a member has a compatible protocol version. */
+    void markCompatible(Peer peer) {
+        if (!incompatible.isEmpty()) {
+            incompatible.remove(peer.node());
+        }
+    }
+
+    Class<? extends SocketChannel> socketType() {
+        return socketType(group);
+    }
+
+    static boolean epoll(EventLoopGroup group) {
+        return group instanceof IoEventLoopGroup io && io.isIoType(EpollIoHandler.class);
+    }
+
+    static Class<? extends SocketChannel> socketType(EventLoopGroup group) {
+        return epoll(group) ? EpollSocketChannel.class : NioSocketChannel.class;
+    }
+
+    Class<? extends ServerChannel> serverType() {
+        return epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
+    }
+
+    /**
+     * Enables TCP keep-alive, so that the kernel closes a connection whose network path is dead or that the peer
+     * dropped during a partition. Such a connection would otherwise stay open for minutes or hours. During that time
+     * this node could not {@linkplain PeerConnections#indicateProcessExit detect a crash} of the peer, because it
+     * infers a crash only when all connections to the peer have closed.
+     */
+    void enableKeepAlive(ChannelConfig config) {
+        config.setOption(ChannelOption.SO_KEEPALIVE, true);
+        if (epoll) {
+            config.setOption(EpollChannelOption.TCP_KEEPIDLE, 1);
+            config.setOption(EpollChannelOption.TCP_KEEPINTVL, 1);
+            config.setOption(
+                    EpollChannelOption.TCP_USER_TIMEOUT, (int) limits.silence().toMillis());
+        } else {
+            config.setOption(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE), 1);
+            config.setOption(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL), 1);
+        }
+    }
+}

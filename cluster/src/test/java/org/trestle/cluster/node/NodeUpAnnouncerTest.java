@@ -1,0 +1,38 @@
+package org.trestle.cluster.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.cluster.sim.LocalNode;
+
+final class NodeUpAnnouncerTest {
+    /** The node has no standby, so its session survives a new epoch only if the node keeps it itself. */
+    @ParameterizedTest
+    @CsvSource({"5, false, 1", "5, true, 0", "4, false, 0"})
+    void onlyTheSameProcessKeepsItsSessionsAndOnlyFromLevelFive(int level, boolean restarts, int kept) {
+        LocalNode node = new LocalNode();
+        NodeUpAnnouncer announcer = announcer(node, level);
+        announcer.announce().toCompletableFuture().join();
+        node.directory()
+                .bind("alice@x", "phone", "s1", new byte[0])
+                .toCompletableFuture()
+                .join();
+
+        (restarts ? announcer(node, level) : announcer)
+                .announce()
+                .toCompletableFuture()
+                .join();
+
+        assertEquals(kept, node.directory().waiting().size());
+    }
+
+    private static NodeUpAnnouncer announcer(LocalNode node, int level) {
+        return new NodeUpAnnouncer(
+                node.nodes(),
+                node.tables(),
+                () -> node.state().memberRowsChange(LocalNode.SELF, 1 << 30),
+                () -> level,
+                node.state().members().get(0));
+    }
+}

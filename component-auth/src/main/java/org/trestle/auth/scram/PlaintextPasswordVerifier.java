@@ -1,0 +1,58 @@
+package org.trestle.auth.scram;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.trestle.auth.attempts.LoginRefusal;
+
+/** Verifies passwords that a client sends in plain text. */
+public final class PlaintextPasswordVerifier {
+
+    private final Credentials credentials;
+    private final DecoyScramKeys decoys;
+    private final KeyDerivation derivation;
+
+    public PlaintextPasswordVerifier(Credentials credentials, DecoyScramKeys decoys, KeyDerivation derivation) {
+        this.credentials = credentials;
+        this.decoys = decoys;
+        this.derivation = derivation;
+    }
+
+    /**
+     * Checks a password. Takes equally long for a nonexistent
+     * account. Fails if the queue is full or the account's row is unreadable.
+     *
+     * @param jid a normalised bare JID
+     * @param password the prepared password
+     */
+    public CompletionStage<PasswordVerdict> check(String jid, String password) {
+        CompletionStage<PasswordVerdict> external = credentials.verifyExternally(jid, password);
+        if (external != null) {
+            return external;
+        }
+        ScramKeys keys;
+        Credentials.BlockedAccount closed;
+        try {
+            keys = credentials.keys(jid);
+            closed = keys == null ? credentials.blocked(jid) : null;
+        } catch (IllegalStateException unreadable) {
+            return CompletableFuture.failedFuture(unreadable);
+        }
+        if (closed != null) {
+            LoginRefusal bar = closed.reason().refusal();
+            return derivation
+                    .matches(closed.keys(), password)
+                    .thenApply(fits -> PasswordVerdict.refused(fits ? bar : LoginRefusal.WRONG_PASSWORD));
+        }
+        // The decoy is always computed, so that timing does not reveal whether the account exists.
+        ScramKeys decoy = decoys.keys(jid);
+        return derivation.matches(keys == null ? decoy : keys, password).thenApply(fits -> {
+            if (!fits || keys == null) {
+                return PasswordVerdict.refused(keys == null ? LoginRefusal.NO_ACCOUNT : LoginRefusal.WRONG_PASSWORD);
+            }
+            if (KeyDerivation.lacksKeys(keys, password)) {
+                credentials.addMissingKeys(jid, password);
+            }
+            return PasswordVerdict.accepted(keys.all().get(0).version());
+        });
+    }
+}

@@ -1,0 +1,171 @@
+package org.trestle.turn.journal;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records refusals and limits how often they are logged: at most one line per minute for each combination of cause,
+ * address and user, and a few lines per second in total. Suppressed refusals are counted and reported with the next
+ * line. Thread-safe.
+ *
+ * @param <C> the type of the causes
+ */
+public final class RejectedRequestTracker<C> {
+    /** The minimum interval between two lines for the same cause, address and user. */
+    public static final Duration REPEAT_INTERVAL = Duration.ofMinutes(1);
+
+    /** The maximum number of lines per second for all causes together. */
+    public static final int MAX_LINES_PER_SECOND = 5;
+
+    /**
+     * The maximum number of users whose refusals are tracked separately for one address and cause. Refusals of further
+     * users at that address are counted together.
+     */
+    public static final int MAX_USERS_PER_ADDRESS = 8;
+
+    /** The maximum number of entries. A new entry evicts the least recently used one. */
+    public static final int MAX_ENTRIES = 512;
+
+    /** The maximum number of characters of a username in a log line. */
+    public static final int MAX_NAME_LENGTH = 80;
+
+    private final LongSupplier clock;
+    private final Function<C, String> causeLabel;
+    private final String command;
+    private final Object lock = new Object();
+    private final Map<Key<C>, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<Source<C>, Integer> users = new HashMap<>();
+    private final LogRateLimiter rate = new LogRateLimiter(MAX_LINES_PER_SECOND);
+
+    private record Source<C>(C cause, String address) {}
+
+    /**
+     * Identifies a group of refusals that are counted together: those with the same cause, client address and user.
+     *
+     * @param user the user's name. It is empty if the request had no username, or if too many users are already tracked
+     *     for this address and cause.
+     */
+    private record Key<C>(Source<C> source, String user) {}
+
+    private static final class Entry {
+        private final long first;
+        private long last;
+        private long count;
+        private long logged = Long.MIN_VALUE;
+        private long countWhenLogged;
+        private @Nullable String username;
+        private String detail = "";
+
+        Entry(long first) {
+            this.first = first;
+        }
+    }
+
+    /**
+     * @param clock the wall clock in milliseconds since 1970
+     * @param causeLabel returns the label of a cause, which is logged after {@code cause=}
+     * @param command the console command that lists the refusals
+     */
+    public RejectedRequestTracker(LongSupplier clock, Function<C, String> causeLabel, String command) {
+        this.clock = clock;
+        this.causeLabel = causeLabel;
+        this.command = command;
+    }
+
+    /** Counts a refusal. Returns the line to log, or null if the rate limit suppresses it. */
+    public @Nullable String add(C cause, String address, @Nullable String username, String detail) {
+        long now = clock.getAsLong();
+        synchronized (lock) {
+            Entry entry = entry(new Source<>(cause, address), username == null ? "" : user(username), now);
+            evictEldest();
+            entry.last = now;
+            entry.count++;
+            entry.username = username == null ? null : TerminalEscaper.quoted(username, MAX_NAME_LENGTH);
+            entry.detail = TerminalEscaper.of(detail);
+            boolean loggedRecently = entry.logged != Long.MIN_VALUE && now - entry.logged < REPEAT_INTERVAL.toMillis();
+            if (loggedRecently || !rate.tryAcquire(now)) {
+                return null;
+            }
+            String text = line(cause, address, entry);
+            entry.logged = now;
+            entry.countWhenLogged = entry.count;
+            return text;
+        }
+    }
+
+    /**
+     * Counts a refusal without recording its cause, address or user. The next log line includes it in the number of
+     * suppressed refusals.
+     */
+    public void countUnlogged() {
+        synchronized (lock) {
+            rate.skip();
+        }
+    }
+
+    private Entry entry(Source<C> source, String user, long now) {
+        Entry known = entries.get(new Key<>(source, user));
+        if (known != null) {
+            return known;
+        }
+        boolean own = !user.isEmpty() && users.getOrDefault(source, 0) < MAX_USERS_PER_ADDRESS;
+        if (own) {
+            users.merge(source, 1, Integer::sum);
+        }
+        return entries.computeIfAbsent(new Key<>(source, own ? user : ""), key -> new Entry(now));
+    }
+
+    /** Removes the expiry from a time-limited username, so that all credentials of one user share an entry. */
+    private static String user(String username) {
+        int colon = username.indexOf(':');
+        boolean timed = colon > 0 && username.chars().limit(colon).allMatch(c -> c == ';' || (c >= '0' && c <= '9'));
+        return TerminalEscaper.quoted(timed ? username.substring(colon + 1) : username, MAX_NAME_LENGTH);
+    }
+
+    private String line(C cause, String address, Entry entry) {
+        long more = entry.count - entry.countWhenLogged - 1;
+        long others = rate.suppressed();
+        return "client=" + address + (entry.username == null ? "" : " user=" + entry.username) + " cause="
+                + causeLabel.apply(cause) + ": " + entry.detail
+                + (more > 0 ? " (" + more + " more like this)" : "")
+                + (others > 0 ? " (" + others + " others were not logged, \"" + command + "\" counts them)" : "");
+    }
+
+    private void evictEldest() {
+        if (entries.size() > MAX_ENTRIES) {
+            var eldest = entries.entrySet().iterator();
+            Key<C> evictedKey = eldest.next().getKey();
+            eldest.remove();
+            if (!evictedKey.user().isEmpty()) {
+                users.computeIfPresent(evictedKey.source(), (source, count) -> count == 1 ? null : count - 1);
+            }
+        }
+    }
+
+    /** Returns the recorded refusals, most recent first. */
+    public List<RejectedRequestSummary<C>> refusals() {
+        List<RejectedRequestSummary<C>> lines = new ArrayList<>();
+        synchronized (lock) {
+            entries.forEach((key, entry) -> lines.add(new RejectedRequestSummary<>(
+                    key.source().cause(),
+                    key.source().address(),
+                    entry.username,
+                    entry.detail,
+                    entry.count,
+                    Instant.ofEpochMilli(entry.first),
+                    Instant.ofEpochMilli(entry.last))));
+        }
+        lines.sort(Comparator.<RejectedRequestSummary<C>, Instant>comparing(RejectedRequestSummary::last)
+                .reversed());
+        return lines;
+    }
+}

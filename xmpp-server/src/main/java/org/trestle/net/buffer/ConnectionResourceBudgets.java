@@ -1,0 +1,56 @@
+package org.trestle.net.buffer;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.NodeMemory;
+
+/**
+ * The node-wide memory and connection limits that all client, component and HTTP ports share.
+ *
+ * @param input limits the bytes of incomplete input, and of the requests and cached responses of BOSH sessions
+ * @param output limits the bytes of responses that peers have not read yet; the stanzas queued for XMPP sessions have a
+ *     separate limit
+ * @param httpConnections limits the number of HTTP connections that have not been upgraded to WebSocket
+ */
+public record ConnectionResourceBudgets(
+        EvictingMemoryBudget input, EvictingMemoryBudget output, EvictingMemoryBudget httpConnections) {
+    /**
+     * Buffered input up to this size does not count against the budget, and never causes its connection to be closed.
+     * The size is enough for a login or an operator's command.
+     */
+    public static final int FREE_INPUT_BYTES = 4096;
+
+    private static final int HEAP_BYTES_PER_HTTP_CONNECTION = 128 * 1024;
+
+    /** Derives the limits from the JVM's memory. Input is held both on the heap and in direct memory. */
+    public static ConnectionResourceBudgets ofNode(MeterRegistry registry) {
+        return of(
+                Math.min(NodeMemory.heapPercent(5), NodeMemory.directPercent(10)),
+                NodeMemory.directPercent(10),
+                NodeMemory.heapPercent(100) / HEAP_BYTES_PER_HTTP_CONNECTION,
+                registry);
+    }
+
+    /** Returns budgets for a port that does not belong to a node, without published metrics. */
+    public static ConnectionResourceBudgets standalone() {
+        return ofNode(new SimpleMeterRegistry());
+    }
+
+    public static ConnectionResourceBudgets of(
+            long inputBytes, long outputBytes, long httpConnections, MeterRegistry registry) {
+        return new ConnectionResourceBudgets(
+                new EvictingMemoryBudget(LimitedResource.INPUT_BUFFERS, inputBytes, registry),
+                new EvictingMemoryBudget(LimitedResource.UNREAD_RESPONSES, outputBytes, registry),
+                new EvictingMemoryBudget(LimitedResource.HTTP_CONNECTIONS, httpConnections, registry));
+    }
+
+    /**
+     * Returns how many bytes count against the node's input memory limit when a connection buffers {@code bytes} of
+     * input. Small amounts count as 0. Larger ones are rounded up to whole KiB, so that most updates do not change the
+     * count and need no lock.
+     */
+    public static long inputCharge(long bytes) {
+        return bytes <= FREE_INPUT_BYTES ? 0 : (bytes + 1023) & -1024;
+    }
+}

@@ -1,0 +1,178 @@
+package org.trestle.node;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import org.trestle.cluster.node.ClusterNode;
+import org.trestle.cluster.time.Timers;
+import org.trestle.cluster.transport.TlsCredential;
+import org.trestle.net.ServerIdentity;
+import org.trestle.net.admission.ConcurrentHandshakeLimiter;
+import org.trestle.net.admission.HandshakeLimits;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
+import org.trestle.node.acme.AcmeChallengeStore;
+import org.trestle.node.acme.AcmeDnsNameSelector;
+import org.trestle.node.acme.AcmeIssuer;
+import org.trestle.node.acme.AcmeRenewer;
+import org.trestle.node.acme.AcmeStore;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.diagnostics.reachability.ExternalTrafficTracker;
+import org.trestle.node.dns.DnsResolver;
+import org.trestle.node.federation.FederationNetworkAdapter;
+import org.trestle.node.pki.CertificateValidator;
+import org.trestle.node.pki.DomainCertificateRenewer;
+import org.trestle.node.pki.NodeCertificates;
+import org.trestle.node.pki.PkiException;
+import org.trestle.node.sessions.LoginJournal;
+import org.trestle.node.sessions.SessionQuery;
+import org.trestle.node.sessions.UnresponsiveNodeSessionLister;
+import org.trestle.node.settings.ClusterWideSettingsStore;
+import org.trestle.node.settings.LocalNodeSettingsManager;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.turn.ClusterRelayRegistry;
+import org.trestle.node.turn.ReplicatedTurnCredentialStore;
+import org.trestle.node.turn.TurnMeters;
+import org.trestle.node.turn.TurnService;
+import org.trestle.node.turn.external.ExternalTurnServerStore;
+import org.trestle.node.xmpp.LoginMechanisms;
+import org.trestle.node.xmpp.XmppServerReconfigurer;
+import org.trestle.node.xmpp.XmppService;
+import org.trestle.node.xmpp.XmppSettingsFactory;
+import org.trestle.turn.policy.IpNetwork;
+import org.trestle.xmpp.federation.stream.FederationTls;
+import org.trestle.xmpp.policy.ServiceAccountIpAddressStore;
+import org.trestle.xmpp.server.XmppServer;
+
+/** Builds a node's services, XMPP and the TURN relay, and their certificates. */
+final class XmppAndTurnWiring {
+    final LocalNodeSettingsManager changes;
+    final DnsResolver resolver;
+    final AcmeChallengeStore challenges;
+    final NodeCertificates keys;
+    final ReplicatedTurnCredentialStore turnTables;
+    final ClusterRelayRegistry relays;
+    final TurnService turn;
+    final ExecutorService queryExecutor;
+    final LoginJournal journal;
+    final ExternalTrafficTracker outsideTraffic;
+    final ExternalTurnServerStore externalRelays;
+    final XmppSettingsFactory xmppSettings;
+    final ConcurrentHandshakeLimiter gate;
+    final FederationNetworkAdapter federation;
+    final XmppService service;
+    final XmppServerReconfigurer xmpp;
+    final SessionQuery sessions;
+    final DomainCertificateRenewer domainFiles;
+    final AcmeRenewer acme;
+    final EdgeProxyWiring edges;
+    final NodeFileTransfer files;
+
+    XmppAndTurnWiring(NodeOptions options, NodeRuntime runtime, NodeAuthentication access, ReverseOrderCloser started)
+            throws IOException, PkiException, ConsoleException {
+        NodeConfig config = options.node();
+        ClusterNode cluster = runtime.cluster;
+        Timers timers = runtime.timers;
+        ClusterWideSettingsStore settings = runtime.settings;
+        changes = new LocalNodeSettingsManager(config.data(), runtime.state, runtime.files::remove, runtime.metrics);
+        resolver = new DnsResolver(() -> changes.current().dns(), DnsResolver::readSystemResolvers);
+        AcmeStore issued = new AcmeStore(cluster.tables());
+        challenges = new AcmeChallengeStore(cluster.tables(), timers::now);
+        AcmeDnsNameSelector acmeNames = new AcmeDnsNameSelector(options.acme(), cluster, settings);
+        keys = new NodeCertificates(
+                config,
+                runtime.files,
+                settings,
+                runtime.state,
+                new AcmeIssuer(options.acme(), issued, acmeNames),
+                timers::now);
+        cluster.services(() -> {
+            ServerIdentity own = keys.own();
+            return new TlsCredential(own.key(), own.chain());
+        });
+        turnTables = new ReplicatedTurnCredentialStore(cluster.tables(), runtime.random);
+        relays = new ClusterRelayRegistry(cluster, turnTables, timers, runtime.metrics);
+        turn = new TurnService(new TurnService.Dependencies(
+                config,
+                options.turn(),
+                options.ssh().port(),
+                cluster,
+                turnTables,
+                relays,
+                runtime.files,
+                keys::own,
+                changes,
+                resolver::addresses,
+                timers));
+        keys.onReload(turn::refresh);
+        started.add("turn meters", new TurnMeters(turn, runtime.metrics));
+        queryExecutor = LoginMechanisms.newQueryExecutor();
+        started.add("session queries", queryExecutor::shutdownNow);
+        journal = new LoginJournal(queryExecutor, System::currentTimeMillis);
+        outsideTraffic = new ExternalTrafficTracker(options.reachability(), timers::nanos);
+        externalRelays = new ExternalTurnServerStore(cluster.tables(), resolver::addresses);
+        edges = new EdgeProxyWiring(config, runtime, keys, turnTables, changes, started);
+        files = new NodeFileTransfer(config, runtime, edges);
+        xmppSettings = new XmppSettingsFactory(
+                config,
+                options.xmpp(),
+                keys.keys(),
+                access.authorities,
+                files.addTo(edges.relays(relays, externalRelays)),
+                outsideTraffic.observing(journal),
+                ConnectionResourceBudgets.ofNode(runtime.metrics));
+        ServiceAccountIpAddressStore infrastructure = new ServiceAccountIpAddressStore(cluster.tables());
+        started.add("reserved addresses", infrastructure);
+        List<IpNetwork> reserved = options.xmpp().limits().reservedNetworks();
+        gate = new ConcurrentHandshakeLimiter(
+                HandshakeLimits.ofThisNode(),
+                infrastructure.or(
+                        peer -> !reserved.isEmpty() && reserved.stream().anyMatch(network -> network.contains(peer))),
+                timers::nanos,
+                runtime.metrics);
+        federation = new FederationNetworkAdapter(
+                config.listen().server(),
+                options.serverProxies(),
+                resolver,
+                new FederationTls(keys.keys(), config.tlsProvider()),
+                edges.links::connect);
+        started.add("federation lookups", federation);
+        service = new XmppService(
+                config,
+                listening -> XmppServer.open(
+                        xmppSettings
+                                .settings(listening)
+                                .withGate(gate)
+                                .withFederation(federation.settings(listening, xmppSettings.buffers())),
+                        cluster,
+                        runtime.store,
+                        access.mechanisms,
+                        access.accounts,
+                        access.callBridges,
+                        runtime.loops,
+                        timers,
+                        runtime.metrics));
+        xmpp = new XmppServerReconfigurer(
+                new XmppServerReconfigurer.Dependencies(options.xmpp(), cluster, settings, keys, service, changes));
+        UnresponsiveNodeSessionLister entries =
+                new UnresponsiveNodeSessionLister(cluster.directory(), access.accounts, access.callBridges, settings);
+        sessions = new SessionQuery(cluster, entries, service::online, journal, queryExecutor);
+        domainFiles =
+                new DomainCertificateRenewer(settings, CertificateValidator.of(config), timers::now, runtime.metrics);
+        acme = new AcmeRenewer(
+                new AcmeRenewer.Dependencies(
+                        options.acme(),
+                        cluster,
+                        acmeNames,
+                        issued,
+                        challenges,
+                        CertificateValidator.of(config),
+                        config.listen().shared() != 0,
+                        () -> changes.current().certificate() == null
+                                && config.tls().key() == null,
+                        () -> changes.submit(xmpp::renew),
+                        timers::now),
+                runtime.metrics);
+        acme.addNames(edges.store::namesWithoutCertificate);
+        started.add("ACME client", acme);
+    }
+}

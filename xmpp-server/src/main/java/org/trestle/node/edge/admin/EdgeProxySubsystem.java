@@ -1,0 +1,43 @@
+package org.trestle.node.edge.admin;
+
+import java.util.List;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.DiagnosticFinding;
+import org.trestle.node.console.Subsystem;
+import org.trestle.node.shell.ConsoleException;
+
+/** Provides the commands for the edges, and the doctor's findings about them. */
+public final class EdgeProxySubsystem implements Subsystem {
+    private final EdgeCommands.Parts parts;
+    private final EdgeDiagnostics diagnostics;
+
+    public EdgeProxySubsystem(EdgeCommands.Parts parts, EdgeDiagnostics diagnostics) {
+        this.diagnostics = diagnostics;
+        this.parts = parts;
+    }
+
+    public boolean hasEdges() {
+        return !parts.store().edges().isEmpty();
+    }
+
+    @Override
+    public String name() {
+        return "edges";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(EdgeCommands.definitions(), new EdgeCommands(parts));
+    }
+
+    @Override
+    public List<DiagnosticFinding> findings() throws ConsoleException {
+        return diagnostics.findings();
+    }
+
+    @Override
+    public void close() {
+        diagnostics.close();
+    }
+}

@@ -1,0 +1,51 @@
+package org.trestle.node.upload.http;
+
+import io.micrometer.core.instrument.Counter;
+import java.io.Closeable;
+import java.time.Instant;
+import java.util.concurrent.ExecutorService;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.upload.catalog.UploadStore;
+import org.trestle.node.upload.storage.BlockingAsyncAdapter;
+import org.trestle.node.upload.storage.UploadContentStore;
+
+/**
+ * The dependencies that HTTP uploads and downloads share.
+ *
+ * @param diskExecutor writes arriving chunks to disk, and never waits for another host
+ * @param commitExecutor replicates and commits complete uploads
+ * @param readExecutor reads chunks for downloads
+ */
+record HttpFileTransferDependencies(
+        Cluster cluster,
+        UploadStore store,
+        UploadContentStore contents,
+        Supplier<Instant> clock,
+        ExecutorService diskExecutor,
+        ExecutorService commitExecutor,
+        ExecutorService readExecutor,
+        Counter receivedBytes,
+        Counter sentBytes,
+        Counter failures) {
+    private static final Logger LOG = LoggerFactory.getLogger(HttpFileTransferDependencies.class);
+
+    /**
+     * Closes a file or a connection on the disk executor, so that the caller does not block, and then runs
+     * {@code endTransfer}.
+     */
+    void release(Closeable resource, Runnable endTransfer) {
+        BlockingAsyncAdapter.submit(diskExecutor, () -> {
+                    resource.close();
+                    return true;
+                })
+                .whenComplete((closed, failure) -> {
+                    endTransfer.run();
+                    if (failure != null) {
+                        LOG.debug("cannot release the file of a transfer: {}", failure.toString());
+                    }
+                });
+    }
+}

@@ -1,0 +1,41 @@
+package org.trestle.store.postgres;
+
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
+
+/**
+ * Records how far eviction has progressed. Eviction removes old archive records from the nodes' disks, so that only
+ * PostgreSQL holds them. The horizon is committed before each eviction, and evictions never lower it.
+ *
+ * @param time the nodes still have all records from this time on; 0 if nothing was evicted
+ * @param sequence the highest sequence number that may have been evicted. If PostgreSQL has not reached this number,
+ *     records have been lost
+ * @param version the version of the replicated row that stores the horizon, or {@link Change#ABSENT}
+ */
+record ArchiveEvictionWatermark(long time, long sequence, long version) {
+    static final String KEY = "horizon";
+
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
+
+    static ArchiveEvictionWatermark of(Tables tables) {
+        Row row = tables.get(PostgresSettings.TABLE, KEY);
+        return row == null
+                ? new ArchiveEvictionWatermark(0, 0, Change.ABSENT)
+                : FORMAT.read(
+                        row.value(), in -> new ArchiveEvictionWatermark(in.readLong(), in.readLong(), row.version()));
+    }
+
+    /**
+     * Adds a write of new bounds to {@code change}. The write is applied only if the horizon's row has not changed
+     * since this instance was read.
+     */
+    Change.Builder replace(Change.Builder change, long newTime, long newSequence) {
+        byte[] value = FORMAT.write(out -> {
+            out.writeLong(newTime);
+            out.writeLong(newSequence);
+        });
+        return change.put(PostgresSettings.TABLE, KEY, value, version);
+    }
+}

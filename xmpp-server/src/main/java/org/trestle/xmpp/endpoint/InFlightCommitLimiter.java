@@ -1,0 +1,62 @@
+package org.trestle.xmpp.endpoint;
+
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Counts the stanzas from one endpoint that are waiting for the cluster to commit a change, and pauses reading from the
+ * endpoint while there are too many. Unlike a {@link Backpressure} pause, this pause has no time limit, because only
+ * the endpoint's own requests cause it. Confined to the event loop of the endpoint.
+ */
+final class InFlightCommitLimiter {
+    private static final int MAX_REQUESTS = 64;
+    private static final long MAX_BYTES = 1024 * 1024;
+
+    /** A pending request holds its parsed elements, which occupy about this multiple of its serialized size. */
+    private static final int PARSED_FACTOR = 4;
+
+    private final Endpoint endpoint;
+    private final ResourceBudget budget;
+    private int requests;
+    private long bytes;
+    private boolean full;
+
+    InFlightCommitLimiter(Endpoint endpoint, ResourceBudget budget) {
+        this.endpoint = endpoint;
+        this.budget = budget;
+    }
+
+    void add(Stanza request, CompletionStage<?> done) {
+        long size = (long) request.footprint() * PARSED_FACTOR;
+        budget.acquire(size);
+        requests++;
+        bytes += size;
+        update();
+        done.whenComplete((result, failure) -> endpoint.onLoop(() -> {
+            budget.release(size);
+            requests--;
+            bytes -= size;
+            update();
+        }));
+    }
+
+    /**
+     * Returns whether reading from the endpoint must pause, because its pending requests are too many or use too much
+     * memory.
+     */
+    boolean isFull() {
+        return full;
+    }
+
+    private void update() {
+        boolean now = requests >= MAX_REQUESTS
+                || bytes >= MAX_BYTES
+                || (requests > 0 && !budget.admits(0, Priority.UNAUTHENTICATED));
+        if (now != full) {
+            full = now;
+            endpoint.updateReading();
+        }
+    }
+}

@@ -1,0 +1,83 @@
+package org.trestle.xmpp.feature;
+
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ListenerRegistration;
+
+/** Services outside XMPP that connected entities may use, such as TURN relays (XEP-0215). Thread-safe. */
+public interface ExtDiscoServiceProvider {
+
+    /**
+     * One external service.
+     *
+     * @param type {@code stun}, {@code turn} or {@code turns}
+     * @param transport {@code udp} or {@code tcp}
+     */
+    record Service(String type, String transport, String host, int port) {}
+
+    /** Credentials for one entity. {@code expires} is null if they have no known expiry time. */
+    record Login(String username, String password, @Nullable Instant expires) {
+        @Override
+        public String toString() {
+            return "Login[" + username + "]";
+        }
+    }
+
+    /** Returns the services that are available now, in order of preference. */
+    List<Service> services();
+
+    /** Returns new credentials for all services that require them, or null if none can be issued now. */
+    @Nullable
+    Login login(String name);
+
+    /** Credentials for each service, all issued at the same time. */
+    @FunctionalInterface
+    interface Logins {
+        @Nullable
+        Login of(Service service);
+    }
+
+    /**
+     * Issues new credentials for each service. By default, all services share the credentials that {@link #login}
+     * returns.
+     */
+    default Logins logins(String name) {
+        Login all = login(name);
+        return service -> all;
+    }
+
+    /**
+     * Returns the services to announce to clients that connect through an edge proxy in the DMZ. These clients cannot
+     * reach addresses in the internal network.
+     */
+    default ExtDiscoServiceProvider outside() {
+        return this;
+    }
+
+    /** Returns the endpoints for file transfer. */
+    default FileTransferEndpoints files() {
+        return FileTransferEndpoints.NONE;
+    }
+
+    /** Calls {@code changed} when services appear, disappear or require different credentials. It must not block. */
+    ListenerRegistration onChange(Runnable changed);
+
+    /** An implementation that offers no external services. */
+    ExtDiscoServiceProvider NONE = new ExtDiscoServiceProvider() {
+        @Override
+        public List<Service> services() {
+            return List.of();
+        }
+
+        @Override
+        public @Nullable Login login(String name) {
+            return null;
+        }
+
+        @Override
+        public ListenerRegistration onChange(Runnable changed) {
+            return () -> {};
+        }
+    };
+}

@@ -1,0 +1,66 @@
+package org.trestle.xmpp.feature.jitsi.metadata;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.IOException;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Login;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Service;
+import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
+import org.trestle.xmpp.feature.jitsi.Json;
+import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Sends the room metadata to a joining participant before its self-presence. It includes the STUN and TURN servers,
+ * because the client does not request them separately.
+ */
+record MetadataOnJoinSender(RoomMetadataService service, JitsiServiceContext meetings, JsonMeetingData data)
+        implements RoomRules {
+
+    @Override
+    public List<Stanza> joinStanzas(BareJid room, Occupant newcomer) {
+        return meetings.message(service, room, newcomer, Json.message(room, json -> {
+            json.writeStringField("type", RoomMetadataService.TYPE);
+            json.writeObjectFieldStart("metadata");
+            for (var each : data.get(room).entrySet()) {
+                json.writeFieldName(each.getKey());
+                Json.write(json, each.getValue());
+            }
+            services(json, newcomer.jid());
+            json.writeEndObject();
+        }));
+    }
+
+    private void services(JsonGenerator json, Jid participant) throws IOException {
+        ExtDiscoServiceProvider offered = meetings.services(participant);
+        var logins = offered.logins(participant.bare().toString());
+        json.writeArrayFieldStart("services");
+        for (Service each : offered.services()) {
+            Login login = each.type().equals("stun") ? null : logins.of(each);
+            if (login == null && !each.type().equals("stun")) {
+                continue; // Skip a TURN server for which there are no credentials.
+            }
+            json.writeStartObject();
+            json.writeStringField("type", each.type());
+            json.writeStringField("transport", each.transport());
+            json.writeStringField("host", each.host());
+            json.writeStringField("port", Integer.toString(each.port()));
+            if (login != null) {
+                json.writeStringField("restricted", "1");
+                json.writeStringField("username", login.username());
+                json.writeStringField("password", login.password());
+                if (login.expires() != null) {
+                    json.writeStringField("expires", DateTimeFormatter.ISO_INSTANT.format(login.expires()));
+                }
+            }
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+    }
+}

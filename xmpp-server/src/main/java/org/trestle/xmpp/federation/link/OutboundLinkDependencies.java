@@ -1,0 +1,116 @@
+package org.trestle.xmpp.federation.link;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.federation.policy.DomainPair;
+import org.trestle.xmpp.federation.policy.FederationLimit;
+import org.trestle.xmpp.federation.session.FederationMeters.Event;
+import org.trestle.xmpp.federation.session.S2sSessionDependencies;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
+
+/** The dependencies that the outbound links of a node share. Confined to the event loop, except for the accessors. */
+final class OutboundLinkDependencies {
+    static final StanzaError QUEUE_FULL = StanzaError.of(
+            StanzaError.Condition.RESOURCE_CONSTRAINT,
+            "too much is queued for the recipient's server; try again later");
+
+    final S2sSessionDependencies federation;
+    final Cluster cluster;
+    final LinkOwnerNodeStore owners;
+    final StandbyNodeFrameSender standby;
+    final ResourceBudget budget;
+    final BackgroundTaskHealth claims;
+
+    /**
+     * This node's outbound links whose remote server has been unreachable for longer than a stanza may wait in the
+     * queue. Thread-safe.
+     */
+    final Set<DomainPair> unreachable = ConcurrentHashMap.newKeySet();
+
+    private final String sequenceId = "node-" + StreamLevelXmlBuilder.newId().substring(0, 12);
+    private int sequenceNumber;
+
+    OutboundLinkDependencies(
+            S2sSessionDependencies federation,
+            Cluster cluster,
+            StandbyNodeFrameSender standby,
+            ResourceBudget budget,
+            BackgroundTaskHealth claims) {
+        this.federation = federation;
+        this.cluster = cluster;
+        this.owners = new LinkOwnerNodeStore(cluster.tables());
+        this.standby = standby;
+        this.budget = budget;
+        this.claims = claims;
+    }
+
+    /** Wraps a stanza with this node's next sequence number, by which the link's owner detects duplicates. */
+    QueuedStanza numbered(Stanza stanza) {
+        return new QueuedStanza(stanza, sequenceId, ++sequenceNumber, 0, federation.nanos());
+    }
+
+    long maxQueueBytes() {
+        return (long) federation.policy().limit(FederationLimit.QUEUE_KIB) << 10;
+    }
+
+    long queueTimeoutNanos() {
+        return TimeUnit.SECONDS.toNanos(federation.policy().limit(FederationLimit.QUEUE_SECONDS));
+    }
+
+    /**
+     * Returns whether a queue that holds {@code queued} bytes has room for the stanza. Part of the node's memory budget
+     * is reserved for short queues, so that the long queues of slow peers cannot block delivery to other peers.
+     */
+    boolean admits(QueuedStanza stanza, long queued) {
+        long limit = maxQueueBytes();
+        boolean fits = (queued == 0 || queued + stanza.bytes() <= limit)
+                && budget.admits(stanza.bytes(), queued < limit / 64 ? Priority.RESERVED : Priority.ANONYMOUS);
+        if (!fits) {
+            budget.recordRefusal();
+        }
+        return fits;
+    }
+
+    /**
+     * Returns an undeliverable stanza to its sender as an error. Broadcast presence and stanzas sent by rooms are
+     * dropped silently, because no user is waiting for an answer to them.
+     */
+    void bounce(QueuedStanza queued, StanzaError error) {
+        Stanza stanza = queued.stanza();
+        federation.meters().count(Event.STANZA_BOUNCED);
+        boolean silent = queued.isFromLog()
+                || (stanza instanceof Presence presence
+                        && presence.type() != Presence.Type.SUBSCRIBE
+                        && (presence.type() != Presence.Type.AVAILABLE || !(presence.to() instanceof FullJid)));
+        Stanza reply = silent ? null : error.error(stanza);
+        if (reply != null) {
+            federation.execute(() -> route(reply));
+        }
+    }
+
+    /**
+     * Routes an error stanza to a local sender. A presence error for a bare JID, such as the reply to a subscription
+     * request, is sent to each of the account's sessions, because the router would drop it otherwise.
+     */
+    private void route(Stanza error) {
+        StanzaRouter router = federation.endpoints().router();
+        if (error instanceof Presence && error.to() instanceof BareJid account) {
+            cluster.directory()
+                    .bindings(account.toString())
+                    .forEach(each -> router.route(error.withTo(account.withResource(each.resource())), null));
+        } else {
+            router.route(error, null);
+        }
+    }
+}

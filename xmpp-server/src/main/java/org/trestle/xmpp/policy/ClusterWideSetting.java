@@ -1,0 +1,90 @@
+package org.trestle.xmpp.policy;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+
+/**
+ * A typed cluster-wide setting, stored as text in one replicated row. All such settings are declared here. Thread-safe.
+ *
+ * @param name the key of the row
+ */
+public record ClusterWideSetting<T>(String name, Function<String, @Nullable T> read, Function<T, String> write) {
+    /** The name of the replicated table that stores the settings, one per row. */
+    public static final String TABLE = "settings";
+
+    /** The primary domain. Call bridges connect as its subdomains. */
+    public static final ClusterWideSetting<String> DOMAIN = text("domain");
+
+    /** The maximum number of concurrent sessions per account. */
+    public static final ClusterWideSetting<Integer> MAX_SESSIONS =
+            new ClusterWideSetting<>("max_sessions", Integer::valueOf, limit -> Integer.toString(limit));
+
+    /** The number of occupants that a room may have. */
+    public static final ClusterWideSetting<Integer> ROOM_OCCUPANTS =
+            new ClusterWideSetting<>("room.max_occupants", Integer::valueOf, limit -> Integer.toString(limit));
+
+    /** The number of persistent rooms that an account may have. */
+    public static final ClusterWideSetting<Integer> PERSISTENT_ROOMS =
+            new ClusterWideSetting<>("room.max_persistent", Integer::valueOf, limit -> Integer.toString(limit));
+
+    /** The policy for a client that binds a resource which is in use. */
+    public static final ClusterWideSetting<ConflictPolicy> RESOURCE_CONFLICT =
+            new ClusterWideSetting<>("resource_conflict", ConflictPolicy::of, ConflictPolicy::settingValue);
+
+    /** The message of the day, which each session receives when it first becomes available. */
+    public static final ClusterWideSetting<String> MOTD = text("motd");
+
+    /** The message that an account receives at its first login. */
+    public static final ClusterWideSetting<String> WELCOME = text("welcome");
+
+    /** Whether in-band registration (XEP-0077) is enabled. It is disabled if the row is absent. */
+    public static final ClusterWideSetting<Boolean> REGISTRATION =
+            new ClusterWideSetting<>("registration", any -> true, open -> "on");
+
+    /** Whether push notifications (XEP-0357) contain the sender and the text. They do not if the row is absent. */
+    public static final ClusterWideSetting<Boolean> PUSH_CONTENT =
+            new ClusterWideSetting<>("push.content", any -> true, included -> "on");
+
+    /** Whether message archives (XEP-0313) are turned off. They are on if the row is absent. */
+    public static final ClusterWideSetting<Boolean> ARCHIVES_OFF =
+            new ClusterWideSetting<>("archives_off", any -> true, off -> "on");
+
+    /** Returns the setting with the contact addresses for a role (XEP-0157). They must not contain spaces. */
+    public static ClusterWideSetting<List<String>> contact(String role) {
+        return new ClusterWideSetting<>(
+                "contact." + role, text -> List.of(text.split(" ")), all -> String.join(" ", all));
+    }
+
+    /** Whether this domain allows anonymous logins (XEP-0175). They are disabled if the row is absent. */
+    public static ClusterWideSetting<Boolean> anonymous(String domain) {
+        return new ClusterWideSetting<>("anonymous." + domain, any -> true, open -> "on");
+    }
+
+    private static ClusterWideSetting<String> text(String name) {
+        return new ClusterWideSetting<>(name, Function.identity(), Function.identity());
+    }
+
+    /** Returns the value, or null if it is not set. */
+    public @Nullable T get(Tables tables) {
+        Row row = tables.get(TABLE, name);
+        return row == null ? null : read.apply(new String(row.value(), StandardCharsets.UTF_8));
+    }
+
+    /** Adds the update of this setting to a change. A null value unsets it. */
+    public Change.Builder put(Change.Builder change, @Nullable T value) {
+        return value == null
+                ? change.delete(TABLE, name)
+                : change.put(TABLE, name, write.apply(value).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Commits a value for all nodes. A null value unsets the setting. */
+    public CompletionStage<Tables.Outcome> set(Tables tables, @Nullable T value) {
+        return tables.commit(put(Change.of(), value).build());
+    }
+}

@@ -1,0 +1,71 @@
+package org.trestle.xmpp.policy;
+
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Assigns each JID a priority, which determines how much of the node's shared memory and connection limits its owner
+ * may use. Every node gives the same answer. Thread-safe.
+ */
+public final class JidPriorityClassifier {
+    private final Accounts accounts;
+    private final Predicate<String> isLocalDomain;
+    private final Predicate<String> isComponent;
+    private final Predicate<BareJid> isInfrastructure;
+
+    /**
+     * @param isComponent whether a domain belongs to a call bridge
+     * @param isInfrastructure whether an account belongs to a program that calls depend on, such as the Jitsi focus
+     */
+    public JidPriorityClassifier(
+            Accounts accounts,
+            Predicate<String> isLocalDomain,
+            Predicate<String> isComponent,
+            Predicate<BareJid> isInfrastructure) {
+        this.accounts = accounts;
+        this.isLocalDomain = isLocalDomain;
+        this.isComponent = isComponent;
+        this.isInfrastructure = isInfrastructure;
+    }
+
+    /**
+     * Returns the priority of an address. This reads replicated tables, so prefer {@code Endpoint.priority} when
+     * routing stanzas. The address of a room or an occupant has the lowest priority, because the real sender may be an
+     * anonymous user.
+     */
+    public Priority of(Jid address) {
+        if (!isLocalDomain.test(address.domain())) {
+            return isComponent.test(address.domain()) ? Priority.RESERVED : Priority.ANONYMOUS;
+        }
+        if (!(address.bare() instanceof BareJid account)) {
+            return Priority.RESERVED; // An address without a localpart is the server itself.
+        }
+        String name = account.toString();
+        if (accounts.isAnonymous(name) || accounts.status(name).expiry() != null) {
+            return Priority.ANONYMOUS;
+        }
+        return isInfrastructure.test(account) ? Priority.RESERVED : Priority.ACCOUNT;
+    }
+
+    /**
+     * Returns the priority of a stanza whose sending connection is unknown, based on its {@code from} address. The
+     * connection is unknown when a room forwards a user's message, or when a message is rerouted because its first
+     * recipient has gone. Returns null if the stanza counts as sent by the server itself.
+     */
+    public @Nullable Priority ofUnknownSender(Stanza stanza) {
+        Jid from = stanza.from();
+        if (!(stanza instanceof Message) || from == null) {
+            return null;
+        }
+        if (stanza.isError()) {
+            return Priority.RESERVED;
+        }
+        return from.local() == null ? null : of(from);
+    }
+}

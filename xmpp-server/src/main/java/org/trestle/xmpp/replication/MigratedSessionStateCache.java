@@ -1,0 +1,87 @@
+package org.trestle.xmpp.replication;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * Caches the encoded state of sessions that have moved away from this node, by the ID of the move. The new node may ask
+ * for the state before or after this node learns of the move, and again if the answer is lost. Thread-safe.
+ */
+final class MigratedSessionStateCache {
+    private record Entry(CompletableFuture<byte[]> state, Timers.Timer expiry) {}
+
+    private final Timers timers;
+    private final Duration lifetime;
+    private final long maxFetchedBytes;
+
+    private final Object lock = new Object();
+
+    // Guarded by the lock.
+    private final Map<String, Entry> entries = new HashMap<>();
+    private final Map<String, Integer> fetchedOldestFirst = new LinkedHashMap<>();
+    private long fetchedBytes;
+
+    /**
+     * Creates the cache. State that has already been fetched is kept in case the request is repeated, and
+     * {@code maxFetchedBytes} limits the total size of such state.
+     */
+    MigratedSessionStateCache(Timers timers, Duration lifetime, long maxFetchedBytes) {
+        this.timers = timers;
+        this.lifetime = lifetime;
+        this.maxFetchedBytes = maxFetchedBytes;
+    }
+
+    /** Returns the future for the encoded session state that belongs to a move ID, and creates it if necessary. */
+    CompletableFuture<byte[]> state(String move) {
+        synchronized (lock) {
+            return entries.computeIfAbsent(
+                            move,
+                            first -> new Entry(new CompletableFuture<>(), timers.after(lifetime, () -> remove(move))))
+                    .state();
+        }
+    }
+
+    /**
+     * Returns the encoded session state for a move to the node that requests it. Unless {@code repeatable} is set, the
+     * state is then removed from the cache.
+     */
+    CompletionStage<byte[]> fetch(String move, boolean repeatable) {
+        return state(move).whenComplete((bytes, failure) -> {
+            if (!repeatable) {
+                remove(move);
+            } else if (bytes != null) {
+                fetched(move, bytes.length);
+            }
+        });
+    }
+
+    private void fetched(String move, int bytes) {
+        synchronized (lock) {
+            if (entries.containsKey(move) && fetchedOldestFirst.putIfAbsent(move, bytes) == null) {
+                fetchedBytes += bytes;
+            }
+            // The newest entry is never evicted, because it is the one most likely to be requested again.
+            while (fetchedBytes > maxFetchedBytes && fetchedOldestFirst.size() > 1) {
+                remove(fetchedOldestFirst.keySet().iterator().next());
+            }
+        }
+    }
+
+    private void remove(String move) {
+        synchronized (lock) {
+            Entry entry = entries.remove(move);
+            if (entry != null) {
+                entry.expiry().cancel();
+            }
+            Integer bytes = fetchedOldestFirst.remove(move);
+            if (bytes != null) {
+                fetchedBytes -= bytes;
+            }
+        }
+    }
+}

@@ -1,0 +1,96 @@
+package org.trestle.xmpp.replication;
+
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.FailoverRouting;
+import org.trestle.xmpp.session.SessionAttribute;
+import org.trestle.xmpp.session.SessionContext;
+import org.trestle.xmpp.session.SessionLifecycle;
+import org.trestle.xmpp.sm.ResumableStream;
+
+/** Converts between a live session and its {@link SessionReplica}. All methods run on the session's event loop. */
+final class SessionReplicaConverter {
+    private SessionReplicaConverter() {}
+
+    /** Returns the part of the session's state that rarely changes. */
+    static SessionState state(ClientSession session) {
+        ResumableStream stream = ResumableStream.of(session);
+        Set<String> attributes =
+                session.attributes().entriesExcept(SessionAttribute.ROSTER_VERSION, SessionAttribute.MOTD_SENT);
+        return new SessionState(
+                stream.timeout().toSeconds(),
+                stream.inbound().uncounted(),
+                session.get(SessionAttribute.ROSTER_VERSION),
+                session.get(SessionAttribute.MOTD_SENT),
+                SessionUrlParameterCodec.add(attributes, session.query()),
+                session.presence(),
+                session.presenceState().directed());
+    }
+
+    /**
+     * Returns a snapshot from which another node can continue the session. The snapshot's handled count (XEP-0198)
+     * includes only those of the client's stanzas that the recipients' nodes have acknowledged. The client therefore
+     * resends the others when it resumes, so that its later stanzas cannot overtake them.
+     */
+    static SessionReplica capture(ClientSession session, FailoverRouting router) {
+        ResumableStream stream = ResumableStream.of(session);
+        SessionReplica replica = ReplicaWriter.of(session).newReplica();
+        replica.committed(stream.inbound().committed());
+        stream.unacknowledged().all().forEach(replica::add);
+        replica.add(router.presenceSenders(session));
+        return replica;
+    }
+
+    /**
+     * Restores a session that has moved to this node.
+     *
+     * @param binding the session's directory entry after the move
+     * @param acknowledged the number of stanzas that the client reports as received, or null if it is not connected
+     */
+    static void restore(
+            ClientSession session,
+            SessionReplica replica,
+            Binding binding,
+            @Nullable Integer acknowledged,
+            SessionContext context) {
+        SessionState state = replica.state();
+        Set<String> entries = new HashSet<>(state.attributes());
+        session.query(ResumableStream.resumedQuery(SessionUrlParameterCodec.remove(entries), session.query()));
+        session.attributes().putEntries(entries);
+        session.attributes().put(SessionAttribute.ROSTER_VERSION, state.rosterVersion());
+        session.attributes().put(SessionAttribute.MOTD_SENT, state.motdSent());
+        session.presenceState().restore(state.presence(), state.directed(), binding);
+
+        // If this node was fenced while the session was moving here, ignore the client's count. The session then stays
+        // without a connection, and the client retries its resumption.
+        Integer clientCount = isSuspended(session) ? null : acknowledged;
+        ResumableStream stream = ResumableStream.of(session);
+        stream.inbound().restore(state.uncounted(), replica.handled(), replica.committed());
+        stream.unacknowledged()
+                .restore(
+                        replica.acknowledged(),
+                        replica.unacknowledged(),
+                        clientCount,
+                        context.endpoint().timers().now());
+        ReplicaWriter.of(session).restore(replica);
+        stream.enableRestored(Duration.ofSeconds(state.resumptionSeconds()), clientCount != null);
+
+        context.failover().restorePresenceSenders(session, replica.presenceSenders());
+        context.rules().migrated(session);
+        if (session.isClosed()) {
+            stream.releaseQueue(); // The session has ended while its state was in transit.
+        }
+        if (isSuspended(session)) {
+            session.suspend();
+        }
+        session.lifecycle().establish();
+    }
+
+    private static boolean isSuspended(ClientSession session) {
+        return session.lifecycle().ownership() != SessionLifecycle.Ownership.LOCAL;
+    }
+}

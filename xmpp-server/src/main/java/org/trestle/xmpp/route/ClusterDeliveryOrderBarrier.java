@@ -1,0 +1,30 @@
+package org.trestle.xmpp.route;
+
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.endpoint.order.LogAndDirectDeliveryBarrier;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Message;
+
+/**
+ * Decides how a message is delivered within the cluster. A message that its recipient archives goes through the Raft
+ * log, and any other message is sent directly to the recipient's node.
+ */
+record ClusterDeliveryOrderBarrier(Cluster cluster, RouteHooks hooks) implements LogAndDirectDeliveryBarrier {
+    @Override
+    public boolean usesLog(Message message, Jid from, Priority sender) {
+        MessageArchiver archiver = hooks.archiver();
+        return archiver != null && archiver.isArchivedByRecipient(message, from, sender);
+    }
+
+    @Override
+    public CompletionStage<?> awaitLogDeliveries() {
+        return cluster.tables().awaitAppliedEverywhere();
+    }
+
+    @Override
+    public void afterDirectDeliveries(Runnable task) {
+        cluster.bus().onAcknowledged(task);
+    }
+}

@@ -1,0 +1,34 @@
+package org.trestle.xmpp.route;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Stanza;
+
+/** A feature that serves domains of its own, such as multi-user chat. */
+public interface ServiceDomainStanzaHandler {
+    /** The empty service, which serves no domain. */
+    ServiceDomainStanzaHandler NONE = new ServiceDomainStanzaHandler() {
+        @Override
+        public boolean serves(String domain) {
+            return false;
+        }
+
+        @Override
+        public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {}
+    };
+
+    /** Returns whether this service handles the canonical {@code domain}. Thread-safe. */
+    boolean serves(String domain);
+
+    /** Returns whether users of other servers may reach a domain that this service handles. Thread-safe. */
+    default boolean federates(String domain) {
+        return false;
+    }
+
+    /**
+     * Handles a stanza for one of the service's domains, on the sender's event loop. {@code source} is null for the
+     * server's own stanzas.
+     */
+    void handle(Stanza stanza, Jid to, @Nullable StanzaSource source);
+}

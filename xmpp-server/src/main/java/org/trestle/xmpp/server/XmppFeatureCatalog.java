@@ -1,0 +1,145 @@
+package org.trestle.xmpp.server;
+
+import java.util.List;
+import org.trestle.xmpp.feature.Feature;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.adhoc.AdHocFeature;
+import org.trestle.xmpp.feature.admin.AdminFeature;
+import org.trestle.xmpp.feature.bind.Bind2Feature;
+import org.trestle.xmpp.feature.blocking.BlockingFeature;
+import org.trestle.xmpp.feature.bytestreams.BytestreamsFeature;
+import org.trestle.xmpp.feature.calls.CallsFeature;
+import org.trestle.xmpp.feature.caps.CapsFeature;
+import org.trestle.xmpp.feature.carbons.CarbonsFeature;
+import org.trestle.xmpp.feature.contact.ContactFeature;
+import org.trestle.xmpp.feature.csi.CsiFeature;
+import org.trestle.xmpp.feature.disco.DiscoFeature;
+import org.trestle.xmpp.feature.extdisco.ExtDiscoFeature;
+import org.trestle.xmpp.feature.hostmeta.HostMetaFeature;
+import org.trestle.xmpp.feature.jitsi.JitsiFeature;
+import org.trestle.xmpp.feature.jitsi.JitsiService;
+import org.trestle.xmpp.feature.jitsi.avmoderation.AvModerationService;
+import org.trestle.xmpp.feature.jitsi.breakout.BreakoutService;
+import org.trestle.xmpp.feature.jitsi.endconference.EndConferenceService;
+import org.trestle.xmpp.feature.jitsi.filesharing.FileSharingService;
+import org.trestle.xmpp.feature.jitsi.lobby.LobbyService;
+import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadataService;
+import org.trestle.xmpp.feature.jitsi.permissions.PermissionsService;
+import org.trestle.xmpp.feature.jitsi.polls.PollService;
+import org.trestle.xmpp.feature.jitsi.speakerstats.SpeakerStatsService;
+import org.trestle.xmpp.feature.last.LastActivityFeature;
+import org.trestle.xmpp.feature.mam.AccountArchiveFeature;
+import org.trestle.xmpp.feature.muc.MucFeature;
+import org.trestle.xmpp.feature.muc.archive.ArchiveFeature;
+import org.trestle.xmpp.feature.muc.invitation.InvitationFeature;
+import org.trestle.xmpp.feature.muc.moderation.ModerationFeature;
+import org.trestle.xmpp.feature.muc.selfping.SelfPingFeature;
+import org.trestle.xmpp.feature.muc.vcard.VCardFeature;
+import org.trestle.xmpp.feature.offline.OfflineFeature;
+import org.trestle.xmpp.feature.ping.PingFeature;
+import org.trestle.xmpp.feature.pubsub.PubSubFeature;
+import org.trestle.xmpp.feature.push.PushFeature;
+import org.trestle.xmpp.feature.register.RegisterFeature;
+import org.trestle.xmpp.feature.roster.RosterFeature;
+import org.trestle.xmpp.feature.stanzaid.StanzaIdFeature;
+import org.trestle.xmpp.feature.time.TimeFeature;
+import org.trestle.xmpp.feature.upload.UploadFeature;
+import org.trestle.xmpp.feature.version.VersionFeature;
+
+/**
+ * The list of all features, one line each. The server still builds if a feature's line and package are removed. After a
+ * change, regenerate the table of supported specifications as this class's test describes.
+ */
+public final class XmppFeatureCatalog {
+
+    private XmppFeatureCatalog() {}
+
+    /** Returns all features, in the order in which they are installed. */
+    public static List<Feature> all() {
+        MucFeature rooms = new MucFeature();
+        return List.of(
+                new PingFeature(), //
+                new RosterFeature(),
+                new CarbonsFeature(),
+                new BlockingFeature(),
+                new StanzaIdFeature(),
+                new OfflineFeature(),
+                new AccountArchiveFeature(),
+                new CsiFeature(),
+                new Bind2Feature(),
+                new PushFeature(),
+                new DiscoFeature(),
+                new PubSubFeature(),
+                new ExtDiscoFeature(),
+                new VersionFeature(),
+                new CapsFeature(),
+                new TimeFeature(),
+                new LastActivityFeature(),
+                new ContactFeature(),
+                new AdHocFeature(),
+                new AdminFeature(),
+                new RegisterFeature(),
+                new HostMetaFeature(),
+                new CallsFeature(),
+                rooms,
+                new SelfPingFeature(rooms),
+                new InvitationFeature(rooms),
+                new VCardFeature(rooms),
+                new ArchiveFeature(rooms),
+                new ModerationFeature(rooms),
+                new JitsiFeature(rooms, jitsi()),
+                new UploadFeature(),
+                new BytestreamsFeature());
+    }
+
+    /**
+     * Returns the services that accompany Jitsi Meet rooms. The order matters, because the rules that the services
+     * impose on a meeting are applied in this order.
+     */
+    private static List<JitsiService> jitsi() {
+        RoomMetadataService metadata = new RoomMetadataService();
+        BreakoutService breakout = new BreakoutService();
+        return List.of(
+                metadata,
+                new LobbyService(metadata, breakout),
+                new AvModerationService(metadata),
+                new EndConferenceService(),
+                new PermissionsService(),
+                new FileSharingService(),
+                new PollService(),
+                new SpeakerStatsService(),
+                breakout);
+    }
+
+    /** Returns the specifications that are implemented without a feature, mostly in the stream layer. */
+    static List<ImplementedSpecification> ofStreams() {
+        return List.of(
+                new ImplementedSpecification(
+                        "RFC 6120", "XMPP: Core", "2011-03", ImplementedSpecification.State.PARTIAL, "0.1"),
+                new ImplementedSpecification("RFC 7395", "An XMPP Subprotocol for WebSocket", "2014-10"),
+                new ImplementedSpecification("RFC 7590", "Use of TLS in XMPP", "2015-06"),
+                new ImplementedSpecification("XEP-0227", "Portable Import/Export Format for XMPP-IM Servers", "1.1"),
+                new ImplementedSpecification("XEP-0114", "Jabber Component Protocol", "1.6"),
+                new ImplementedSpecification(
+                        "XEP-0124",
+                        "Bidirectional-streams Over Synchronous HTTP (BOSH)",
+                        "1.11.2",
+                        ImplementedSpecification.State.PARTIAL,
+                        "0.1"),
+                new ImplementedSpecification("XEP-0206", "XMPP Over BOSH", "1.4"),
+                new ImplementedSpecification("XEP-0175", "Best Practices for Use of SASL ANONYMOUS", "1.2"),
+                new ImplementedSpecification(
+                        "XEP-0178", "Best Practices for Use of SASL EXTERNAL with Certificates", "1.2"),
+                new ImplementedSpecification("XEP-0185", "Dialback Key Generation and Validation", "1.0"),
+                new ImplementedSpecification("XEP-0198", "Stream Management", "1.6.3"),
+                new ImplementedSpecification("XEP-0220", "Server Dialback", "1.1.1"),
+                new ImplementedSpecification("XEP-0288", "Bidirectional Server-to-Server Connections", "1.0.1"),
+                new ImplementedSpecification("XEP-0368", "SRV records for XMPP over TLS", "1.1.0"),
+                new ImplementedSpecification("XEP-0388", "Extensible SASL Profile", "1.0.4"),
+                new ImplementedSpecification("XEP-0440", "SASL Channel-Binding Type Capability", "1.0.0"),
+                new ImplementedSpecification("XEP-0474", "SASL SCRAM Downgrade Protection", "0.5.0"),
+                new ImplementedSpecification("XEP-0478", "Stream Limits Advertisement", "0.2.0"),
+                new ImplementedSpecification("XEP-0480", "SASL Upgrade Tasks", "0.2.0"),
+                new ImplementedSpecification("XEP-0484", "Fast Authentication Streamlining Tokens", "0.2.0"));
+    }
+}

@@ -1,0 +1,67 @@
+package org.trestle.xmpp.stream.c2s;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.net.admission.TlsRefusal;
+
+/**
+ * Delays the ClientHello of a direct TLS connection (XEP-0368) until the node's limit on concurrent handshakes admits
+ * it. A connection that starts in plaintext is instead subject to that limit when its stream header arrives.
+ */
+final class DirectTlsHandshakeThrottle extends ChannelInboundHandlerAdapter {
+    private final Supplier<CompletionStage<Boolean>> request;
+    private @Nullable ByteBuf held;
+
+    DirectTlsHandshakeThrottle(Supplier<CompletionStage<Boolean>> request) {
+        this.request = request;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        ByteBuf in = (ByteBuf) message;
+        if (held != null) {
+            // More input can arrive although reading is disabled, because netty drains the socket of a peer that has
+            // shut down its output.
+            in.release();
+            context.close();
+        } else if (!in.isReadable()) {
+            in.release();
+        } else if (in.getByte(in.readerIndex()) != TlsRefusal.HANDSHAKE_RECORD) {
+            context.pipeline().remove(this);
+            context.fireChannelRead(in);
+        } else {
+            held = in;
+            context.channel().config().setAutoRead(false);
+            request.get().thenAccept(granted -> decided(context, granted));
+        }
+    }
+
+    private void decided(ChannelHandlerContext context, boolean granted) {
+        ByteBuf hello = held;
+        if (hello == null) {
+            return;
+        }
+        if (!granted) {
+            context.writeAndFlush(TlsRefusal.alert());
+            context.close();
+            return;
+        }
+        held = null;
+        context.channel().config().setAutoRead(true);
+        context.pipeline().remove(this);
+        context.fireChannelRead(hello);
+        context.fireChannelReadComplete();
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext context) {
+        if (held != null) {
+            held.release();
+            held = null;
+        }
+    }
+}

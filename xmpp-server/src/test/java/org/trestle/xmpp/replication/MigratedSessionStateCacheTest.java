@@ -1,0 +1,43 @@
+package org.trestle.xmpp.replication;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.time.Timers;
+
+final class MigratedSessionStateCacheTest {
+    private static final Timers STOPPED_CLOCK = new Timers() {
+        @Override
+        public long nanos() {
+            return 0;
+        }
+
+        @Override
+        public Instant now() {
+            return Instant.EPOCH;
+        }
+
+        @Override
+        public Timer after(Duration delay, Runnable task) {
+            return () -> {};
+        }
+    };
+
+    @Test
+    void onlyStateThatWasFetchedIsEvicted() {
+        MigratedSessionStateCache cache = new MigratedSessionStateCache(STOPPED_CLOCK, Duration.ofSeconds(30), 1500);
+        for (String move : List.of("unfetched", "first", "second")) {
+            cache.state(move).complete(new byte[1000]);
+        }
+        assertTrue(cache.fetch("first", true).toCompletableFuture().isDone());
+        assertTrue(cache.fetch("second", true).toCompletableFuture().isDone());
+
+        assertFalse(cache.state("first").isDone());
+        assertTrue(cache.state("second").isDone());
+        assertTrue(cache.state("unfetched").isDone());
+    }
+}
