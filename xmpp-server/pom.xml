@@ -167,7 +167,7 @@
           <execution>
             <id>default-test</id>
             <configuration>
-              <forkCount>2</forkCount>
+              <forkCount>3</forkCount>
             </configuration>
           </execution>
         </executions>

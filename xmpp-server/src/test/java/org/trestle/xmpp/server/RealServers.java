@@ -121,6 +121,7 @@ abstract class RealServers {
 
     @AfterEach
     void stop() throws Exception {
+        Wire.closeAll();
         for (XmppServer server : servers) {
             server.close().toCompletableFuture().get(90, TimeUnit.SECONDS);
         }

@@ -9,11 +9,15 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A minimal TCP client with which a test sends raw XML and matches the responses. */
 final class Wire implements AutoCloseable {
+    private static final Set<Wire> OPEN = ConcurrentHashMap.newKeySet();
+
     private final Socket socket;
     private final InputStream in;
     private final StringBuilder unread = new StringBuilder();
@@ -27,6 +31,14 @@ final class Wire implements AutoCloseable {
         socket.setSoTimeout(90_000);
         socket.setTcpNoDelay(true);
         in = socket.getInputStream();
+        OPEN.add(this);
+    }
+
+    /** Closes the clients that a test has left open. A closing server would wait five seconds for them. */
+    static void closeAll() throws IOException {
+        for (Wire wire : OPEN) {
+            wire.close();
+        }
     }
 
     static Wire client(InetSocketAddress address, String account, String resource) throws IOException {
@@ -119,6 +131,7 @@ final class Wire implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        OPEN.remove(this);
         socket.close();
     }
 }
