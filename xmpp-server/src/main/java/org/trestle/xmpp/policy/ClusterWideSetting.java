@@ -76,6 +76,11 @@ public record ClusterWideSetting<T>(String name, Function<String, @Nullable T> r
         return row == null ? null : read.apply(new String(row.value(), StandardCharsets.UTF_8));
     }
 
+    /** Returns whether the setting has a value, without decoding it. */
+    public boolean isSet(Tables tables) {
+        return tables.get(TABLE, name) != null;
+    }
+
     /** Adds the update of this setting to a change. A null value unsets it. */
     public Change.Builder put(Change.Builder change, @Nullable T value) {
         return value == null

@@ -52,7 +52,7 @@ final class ArchivePreferenceStore {
     }
 
     boolean isTurnedOff() {
-        return ClusterWideSetting.ARCHIVES_OFF.get(tables) != null;
+        return ClusterWideSetting.ARCHIVES_OFF.isSet(tables);
     }
 
     ArchivePreferences of(BareJid account) {

@@ -49,7 +49,9 @@ public final class PushFeature implements Feature {
         context.wakeup(triggers);
         context.storedMessages().listen((account, message, offline) -> triggers.stored(account, message));
         context.route().filter((stanza, source) -> {
+            // The type is checked first, so that the content of a chat message is not parsed.
             if (stanza instanceof Message message
+                    && message.type() != Message.Type.CHAT
                     && "pubsub".equals(message.content().firstName())) {
                 removeIfRevoked(message, store);
             }
