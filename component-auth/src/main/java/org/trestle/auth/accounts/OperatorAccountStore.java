@@ -105,7 +105,7 @@ public final class OperatorAccountStore implements Credentials {
     public static String checked(String name) {
         if (name.indexOf('@') >= 0) {
             throw new IllegalArgumentException(
-                    "the name of an account without XMPP has no \"@\"; \"xmpp user\" manages those who have one");
+                    "the name of an operator account must not contain \"@\"; use \"xmpp user\" for XMPP accounts");
         }
         return CredentialNormalizer.username(name);
     }

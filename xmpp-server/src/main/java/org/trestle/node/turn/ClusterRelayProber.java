@@ -56,7 +56,7 @@ public final class ClusterRelayProber {
                 .toList();
         if (alive.isEmpty()) {
             throw new ConsoleException(
-                    ErrorCategory.CONFLICT, "no relay accepts allocations; \"turn enable\" starts this node's");
+                    ErrorCategory.CONFLICT, "no relay accepts allocations; \"turn enable\" starts this node's relay");
         }
         IssuedCredentials issued = tables.credentials().issue("turn-probe", LIFETIME, clock.get());
         if (issued == null && !tables.credentials().timeLimited()) {

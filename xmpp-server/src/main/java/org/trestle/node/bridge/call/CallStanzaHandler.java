@@ -186,7 +186,11 @@ public final class CallStanzaHandler {
         Element body = message.child("body", Namespaces.CLIENT);
         String text = body == null ? "" : body.text();
         if (message.type() != Message.Type.GROUPCHAT || !call.jid().equals(message.to())) {
-            refuse(message, StanzaError.of(Condition.NOT_ALLOWED, "a call has only messages to all participants"));
+            refuse(
+                    message,
+                    StanzaError.of(
+                            Condition.NOT_ALLOWED,
+                            "private messages are not allowed in a call; send the message to all participants"));
         } else if (text.length() > MAX_CHAT_CHARS) {
             refuseInvalid(
                     message,

@@ -81,7 +81,7 @@ record PublicDnsRecords(List<String> records, List<String> silent) {
         lines.add(
                 records.isEmpty()
                         ? "; No records are needed until an edge is enrolled and a host name is published."
-                        : "; For the outside DNS only. Omit the SRV records of domains whose users need no native clients outside.");
+                        : "; For the outside DNS only. A domain's SRV records are needed only if its users run XMPP clients outside.");
         lines.addAll(records);
         silent.forEach(edge ->
                 lines.add("; The records of edge " + edge + " are missing, because this node has not reached it."));

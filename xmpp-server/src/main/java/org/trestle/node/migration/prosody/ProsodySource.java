@@ -135,7 +135,7 @@ public final class ProsodySource implements ImportSource {
                 continue; // Skip .lidx files, which only index the .list file of the same name.
             }
             if (!name.endsWith(".dat") && !name.endsWith(".list")) {
-                sink.skipped(path, "the name of a data file ends with .dat or .list");
+                sink.skipped(path, "it is not a Prosody data file, whose name would end with .dat or .list");
             } else if (Jid.parse(decode(name.substring(0, name.lastIndexOf('.'))) + "@" + store.host())
                     instanceof BareJid owner) {
                 readFile(path, owner, sink, handler);

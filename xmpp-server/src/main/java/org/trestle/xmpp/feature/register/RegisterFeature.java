@@ -81,8 +81,7 @@ public final class RegisterFeature implements Feature {
         Jid from = request.iq().from();
         Jid account = from == null ? null : from.bare();
         if (account == null || account.local() == null || !services.domains().test(account.domain())) {
-            request.refuse(
-                    StanzaError.of(Condition.NOT_ALLOWED, "only users of this server have an account to change"));
+            request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "you have no account on this server"));
             return null;
         }
         if (!services.accounts().exists(account.toString())) {
