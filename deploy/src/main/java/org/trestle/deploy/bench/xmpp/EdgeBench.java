@@ -254,7 +254,7 @@ public final class EdgeBench {
 
                 ## CPU per message
 
-                One node serves 50 pairs of clients, which exchange messages of 64 bytes over TLS without resumption. Both clients of a pair
+                One node serves 50 pairs of clients, which exchange messages of 64 bytes over TLS without stream resumption (XEP-0198). Both clients of a pair
                 use the same path, so each message passes the proxy twice. HAProxy runs in TCP mode. The paths take turns of %d s. CPU time is
                 the user and system time of the process.
 
