@@ -160,11 +160,14 @@ final class SocksProxyTest {
         Socket requester = connect(1, HASH);
         activate(2, HASH);
         Future<?> sent = sendAndEnd(requester, file);
+        // Keep the clock stopped until bytes flow, so that a late start cannot reach the idle timeout.
+        SocksProxy receiving = proxies.get(0);
+        members.await("the transfer has begun", Duration.ZERO, () -> receiving.relayedBytes.count() > 0);
         double[] relayed = {0};
         int[] unchangedChecks = {0};
         members.await("the transfer has stalled", Duration.ofMillis(500), () -> {
-            double now = proxies.get(0).relayedBytes.count();
-            unchangedChecks[0] = now > 0 && now == relayed[0] ? unchangedChecks[0] + 1 : 0;
+            double now = receiving.relayedBytes.count();
+            unchangedChecks[0] = now == relayed[0] ? unchangedChecks[0] + 1 : 0;
             relayed[0] = now;
             return unchangedChecks[0] == 25;
         });

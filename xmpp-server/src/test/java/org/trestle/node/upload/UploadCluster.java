@@ -97,7 +97,11 @@ final class UploadCluster implements AutoCloseable {
         }
 
         Socket connect() throws IOException {
-            Socket socket = new Socket("127.0.0.1", URI.create(http.address()).getPort());
+            return connect(http);
+        }
+
+        Socket connect(TestHttpServer server) throws IOException {
+            Socket socket = new Socket("127.0.0.1", URI.create(server.address()).getPort());
             socket.setSoTimeout(60_000);
             return socket;
         }

@@ -32,6 +32,7 @@ import org.trestle.net.http.HttpLimits;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.upload.catalog.SlotIssuer;
 import org.trestle.node.upload.catalog.UploadPolicy;
+import org.trestle.node.web.TestHttpServer;
 import org.trestle.xmpp.feature.FileTransferEndpoints;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -252,23 +253,23 @@ final class UploadHttpTest {
         int size = 40 << 20;
         HttpLimits limits =
                 new HttpLimits(100, 100, 8192, 16_384, 1 << 20, Duration.ofSeconds(20), Duration.ofSeconds(2));
-        try (UploadCluster impatient = new UploadCluster(directory.resolve("impatient"), 1, limits)) {
-            UploadCluster.Node server = impatient.node(0);
-            String path = server.upload("a", null, new byte[size]);
-            try (Socket reader = server.connect();
-                    Socket writer = server.connect()) {
-                reader.getOutputStream().write(("GET " + path + " HTTP/1.1\r\nHost: a\r\n\r\n").getBytes(UTF_8));
-                assertEquals("HTTP/1.1 200", statusLine(reader));
-                writer.getOutputStream().write(putHead(server.slot(ALICE, "b", 10, null), 10, ""));
-                assertEquals("HTTP/1.1 408", statusLine(writer));
-                impatient.await("both transfers have ended", () -> server.transfers() == 0);
-                assertTrue(server.metrics
-                                .get("upload.transferred")
-                                .tag("direction", "out")
-                                .counter()
-                                .count()
-                        < size / 2.0);
-            }
+        // The file is uploaded through the node's usual port, where a pause of this process is not a timeout.
+        String path = node.upload("a", null, new byte[size]);
+        FileTransferEndpoints.Slot slot = node.slot(ALICE, "b", 10, null);
+        try (TestHttpServer impatient = new TestHttpServer(limits, node.service.route());
+                Socket reader = node.connect(impatient);
+                Socket writer = node.connect(impatient)) {
+            reader.getOutputStream().write(("GET " + path + " HTTP/1.1\r\nHost: a\r\n\r\n").getBytes(UTF_8));
+            assertEquals("HTTP/1.1 200", statusLine(reader));
+            writer.getOutputStream().write(putHead(slot, 10, ""));
+            assertEquals("HTTP/1.1 408", statusLine(writer));
+            cluster.await("both transfers have ended", () -> node.transfers() == 0);
+            double sentBytes = node.metrics
+                    .get("upload.transferred")
+                    .tag("direction", "out")
+                    .counter()
+                    .count();
+            assertTrue(sentBytes < size / 2.0);
         }
     }
 

@@ -166,11 +166,12 @@ final class FederationAccessTest {
     void theQueueOfAnUnreachableServerIsLimitedInSizeAndTime() throws Exception {
         network.hosts.put("down.test", List.of(NetUtil.createInetAddressFromIpAddressString("192.0.2.1")));
         await(a.settings.setLimit(FederationLimit.QUEUE_KIB, 16));
-        await(a.settings.setLimit(FederationLimit.QUEUE_SECONDS, 1));
         for (int i = 1; i <= 2; i++) {
             alice.send("<message to='x@down.test' id='m" + i + "'><body>" + "x".repeat(10_000) + "</body></message>");
         }
         alice.until("id=.m2. type=.error.*?<resource-constraint");
+        // Shorten the timeout only now, so that the first message cannot expire before the second one arrives.
+        await(a.settings.setLimit(FederationLimit.QUEUE_SECONDS, 1));
         alice.until("id=.m1. type=.error.*?<remote-server-timeout");
     }
 
