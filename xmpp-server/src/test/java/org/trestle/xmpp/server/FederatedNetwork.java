@@ -21,6 +21,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.net.Dialer;
@@ -62,6 +63,12 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
 
     /** The addresses of hosts that are not sites. Nothing ever connects to them. */
     final Map<String, List<InetAddress>> hosts = new ConcurrentHashMap<>();
+
+    /** The connections that servers have opened, oldest first. */
+    final List<Channel> connections = new CopyOnWriteArrayList<>();
+
+    /** The number of further attempts to connect to a site that are refused. */
+    final AtomicInteger refusals = new AtomicInteger();
 
     volatile boolean directTls;
 
@@ -120,8 +127,11 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
         attempts.add(address);
         boolean isSite = address.getAddress().equals(LOOPBACK)
                 && sites.values().stream().anyMatch(site -> site.ports.contains(address.getPort()));
-        return isSite
-                ? Dialer.connect(address, loop, Duration.ofSeconds(30))
+        return isSite && refusals.getAndUpdate(left -> Math.max(0, left - 1)) == 0
+                ? Dialer.connect(address, loop, Duration.ofSeconds(30)).thenApply(channel -> {
+                    connections.add(channel);
+                    return channel;
+                })
                 : CompletableFuture.failedFuture(new IOException("Connection refused"));
     }
 
@@ -228,11 +238,16 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
 
         /** Crashes a node and declares it lost. */
         void lose(int node) throws Exception {
+            crash(node);
+            cluster.declareLost(cluster.node(node));
+        }
+
+        /** Crashes a node, but does not declare it lost. */
+        void crash(int node) throws Exception {
             cluster.nodes.forEach(each -> each.returnsOnRequest = true);
             cluster.node(node).serve(false);
             status(node); // The node has closed its connections when it answers.
             cluster.kill(cluster.node(node));
-            cluster.declareLost(cluster.node(node));
         }
 
         double counted(String event) {

@@ -6,9 +6,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
@@ -61,14 +61,7 @@ final class DomainLink {
     private final OutboundLinkDependencies services;
     private final DomainPair pair;
     private final @Nullable Jid creator;
-
-    /**
-     * Stanzas that were passed to a previous owner of the link and have come back unconfirmed. They are sent before the
-     * newer stanzas in {@link #waiting}.
-     */
-    private final StanzaBuffer returned;
-
-    private final StanzaBuffer waiting;
+    private final LinkFailoverBuffer buffer;
 
     /**
      * Outbound stanzas that result from Raft log entries, such as room messages. Every node computes them, but only the
@@ -102,8 +95,7 @@ final class DomainLink {
         this.services = services;
         this.pair = pair;
         this.creator = creator;
-        this.returned = new StanzaBuffer(services.budget);
-        this.waiting = new StanzaBuffer(services.budget);
+        this.buffer = new LinkFailoverBuffer(services);
         this.fromLog = new StanzaBuffer(services.budget);
         this.usedNanos = services.federation.nanos();
         this.keptAliveUntilNanos = usedNanos;
@@ -112,17 +104,22 @@ final class DomainLink {
 
     // The following methods send stanzas.
 
-    /** Sends a stanza that this node has routed. {@code source} is paused while the link is congested. */
-    void submit(QueuedStanza stanza, @Nullable StanzaSource source) {
+    /**
+     * Sends a stanza that this node has routed. {@code source} is paused while the link is congested. Returns true if
+     * the stanza was buffered; the link then completes {@code handled} once it has dispatched or bounced the stanza.
+     */
+    boolean submit(QueuedStanza stanza, @Nullable StanzaSource source, @Nullable CompletableFuture<Void> handled) {
         usedNanos = stanza.queuedNanos();
-        if (isReady() && waiting.isEmpty() && returned.isEmpty()) {
+        if (isReady() && buffer.isEmpty()) {
             dispatch(stanza, source);
-        } else if (services.admits(stanza, waiting.bytes())) {
-            waiting.add(stanza);
+        } else if (buffer.admits(stanza)) {
+            buffer.add(stanza, handled);
             advance();
+            return true;
         } else {
             services.bounce(stanza, OutboundLinkDependencies.QUEUE_FULL);
         }
+        return false;
     }
 
     /**
@@ -139,12 +136,12 @@ final class DomainLink {
             // forwarded it holds back its later stanzas only briefly, and this stanza must arrive before them.
             services.cluster.bus().sendOrQueue(owner.node(), FederationFrameType.APPEND.with(stanza));
         } else {
-            submit(stanza, null);
+            submit(stanza, null, null);
         }
     }
 
     void returned(QueuedStanza stanza) {
-        returned.add(stanza);
+        buffer.addReturned(stanza);
         if (holds == 0) {
             hold();
         }
@@ -224,8 +221,7 @@ final class DomainLink {
      */
     private void advance() {
         if (isReady()) {
-            returned.drain().forEach(stanza -> dispatch(stanza, null));
-            waiting.drain().forEach(stanza -> dispatch(stanza, null));
+            buffer.drainTo(stanza -> dispatch(stanza, null));
         } else if (sender == null
                 && isWanted()
                 && (owner == null
@@ -235,11 +231,7 @@ final class DomainLink {
     }
 
     private boolean isWanted() {
-        return !returned.isEmpty()
-                || !waiting.isEmpty()
-                || !fromLog.isEmpty()
-                || isKeptAlive()
-                || reverseStream() != null;
+        return !buffer.isEmpty() || !fromLog.isEmpty() || isKeptAlive() || reverseStream() != null;
     }
 
     // The following methods claim and release ownership of the link.
@@ -282,7 +274,10 @@ final class DomainLink {
                 List<QueuedStanza> unacknowledged = sender.stop();
                 sender = null;
                 if (next == null || !next.hasReplica()) {
-                    unacknowledged.forEach(stanza -> returned.add(services.numbered(stanza.stanza())));
+                    // These stanzas are sent before buffered ones that were numbered earlier.
+                    StanzaSequence resent = new StanzaSequence();
+                    long now = services.federation.nanos();
+                    unacknowledged.forEach(stanza -> buffer.addReturned(resent.next(stanza.stanza(), now)));
                 } else {
                     relayUntilNanos = services.federation.nanos() + RELAY_PERIOD.toNanos();
                 }
@@ -353,16 +348,17 @@ final class DomainLink {
      * over.
      */
     void abandon() {
+        StanzaError error = StanzaError.of(
+                StanzaError.Condition.REMOTE_SERVER_TIMEOUT, "this server is stopping; send the stanza again");
         if (sender != null && owner != null) {
-            StanzaError error = StanzaError.of(
-                    StanzaError.Condition.REMOTE_SERVER_TIMEOUT, "this server is stopping; send the stanza again");
             sender.stop().forEach(stanza -> services.bounce(stanza, error));
             sender = null;
             ownerLost = true;
             commit(services.owners.release(pair, owner));
         }
         dropReplica();
-        Stream.of(returned, waiting, fromLog).forEach(StanzaBuffer::drain);
+        buffer.drainTo(stanza -> services.bounce(stanza, error));
+        fromLog.drain();
     }
 
     // The following methods maintain the standby's replica of the queue.
@@ -467,10 +463,7 @@ final class DomainLink {
         long timeout = services.queueTimeoutNanos();
         StanzaError error = StanzaError.of(
                 StanzaError.Condition.REMOTE_SERVER_TIMEOUT, "no node could take over the link to " + pair.remote());
-        for (StanzaBuffer buffer : List.of(returned, waiting)) {
-            buffer.removeWhile(stanza -> now - stanza.queuedNanos() > timeout)
-                    .forEach(stanza -> services.bounce(stanza, error));
-        }
+        buffer.bounceExpired(now, error);
         fromLog.removeWhile(stanza -> now - stanza.queuedNanos() > timeout);
         if (replica != null && now - replicaNanos > REPLICA_TIMEOUT.toNanos() && !ownerLost) {
             dropReplica();
@@ -498,8 +491,7 @@ final class DomainLink {
                 || committing
                 || holds > 0
                 || (isWanted() && services.federation.connections().allows(pair.remote()))
-                || !returned.isEmpty()
-                || !waiting.isEmpty()
+                || !buffer.isEmpty()
                 || !fromLog.isEmpty();
     }
 

@@ -46,6 +46,7 @@ final class LinkSender {
     private long connectedNanos;
     private Duration retryDelay = FIRST_RETRY_DELAY;
     private Timers.@Nullable Timer retry;
+    private @Nullable ResumptionGracePeriod gracePeriod;
     private boolean connecting;
     private boolean hasConnected;
     private boolean stopped;
@@ -106,7 +107,8 @@ final class LinkSender {
     void sessionEnded(FullJid session) {
         queue.presences()
                 .recipientsOf(session)
-                .forEach(to -> append(services.numbered(Presence.of(Presence.Type.UNAVAILABLE, session, to))));
+                .forEach(to -> append(services.sessionEndSequence.next(
+                        Presence.of(Presence.Type.UNAVAILABLE, session, to), services.federation.nanos())));
     }
 
     /**
@@ -135,13 +137,42 @@ final class LinkSender {
         // attempt to connect has failed. The peer controls the resumption of that stream, and does not take this link's
         // queue into account.
         ServerSession reverse = reverseStream.get();
-        if (reverse != null && (reverse.resumptionId() == null || failure != null)) {
+        if (reverse == null) {
+            cancelGracePeriod();
+        }
+        if (reverse != null && (reverse.resumptionId() == null || failure != null) && !awaitResumption()) {
             session = reverse;
             reverse.listen(new SessionListener(reverse));
             startWriting(reverse, false);
         } else if (!connecting && retry == null && (!queue.stanzas().isEmpty() || keptAlive.getAsBoolean())) {
             connecting = true;
             OutboundConnector.connect(services.federation.connections(), pair, new ConnectListener(), false);
+        }
+    }
+
+    /**
+     * Returns whether the link must keep trying to resume its own stream before it uses the peer's, on which it would
+     * resend stanzas that may have been delivered. Starts the grace period for these attempts if necessary.
+     */
+    private boolean awaitResumption() {
+        if (queue.resumptionId() == null
+                || queue.stanzas().isEmpty()
+                || (failure != null && !failure.kind().isTemporary())) {
+            return false;
+        }
+        if (gracePeriod == null) {
+            gracePeriod = new ResumptionGracePeriod(services.federation, () -> {
+                cancelRetry();
+                connect();
+            });
+        }
+        return gracePeriod.isRunning();
+    }
+
+    private void cancelGracePeriod() {
+        if (gracePeriod != null) {
+            gracePeriod.cancel();
+            gracePeriod = null;
         }
     }
 
@@ -230,6 +261,7 @@ final class LinkSender {
     }
 
     private void startWriting(ServerSession ready, boolean resumed) {
+        cancelGracePeriod();
         if (!resumed) {
             replicator.startStream(ready.stream().initiated() ? ready.resumptionId() : null);
         }

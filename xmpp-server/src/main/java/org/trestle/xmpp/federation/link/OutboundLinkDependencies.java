@@ -17,7 +17,6 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
 
 /** The dependencies that the outbound links of a node share. Confined to the event loop, except for the accessors. */
 final class OutboundLinkDependencies {
@@ -38,8 +37,14 @@ final class OutboundLinkDependencies {
      */
     final Set<DomainPair> unreachable = ConcurrentHashMap.newKeySet();
 
-    private final String sequenceId = "node-" + StreamLevelXmlBuilder.newId().substring(0, 12);
-    private int sequenceNumber;
+    /** Numbers the stanzas that this node routes, unless they carry a sequence number of their sender. */
+    final StanzaSequence routedSequence = new StanzaSequence();
+
+    /**
+     * Numbers the unavailable presence that this node's links generate for ended sessions. Such presence enters a link's
+     * queue directly, and so overtakes the routed stanzas that are buffered during a failover.
+     */
+    final StanzaSequence sessionEndSequence = new StanzaSequence();
 
     OutboundLinkDependencies(
             S2sSessionDependencies federation,
@@ -53,11 +58,6 @@ final class OutboundLinkDependencies {
         this.standby = standby;
         this.budget = budget;
         this.claims = claims;
-    }
-
-    /** Wraps a stanza with this node's next sequence number, by which the link's owner detects duplicates. */
-    QueuedStanza numbered(Stanza stanza) {
-        return new QueuedStanza(stanza, sequenceId, ++sequenceNumber, 0, federation.nanos());
     }
 
     long maxQueueBytes() {

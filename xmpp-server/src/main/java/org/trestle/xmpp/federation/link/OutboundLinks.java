@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,7 @@ import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
@@ -213,19 +215,42 @@ public final class OutboundLinks implements FederationGateway {
         // new number from this node, because a feature can generate several stanzas from one client stanza.
         String sequenceId = origin.sequenceId();
         int number = isSendersOwn ? origin.sequenceNumber() : 0;
+        CompletableFuture<Void> handled = deferAcknowledgement(source);
         federation.execute(() -> {
             services.budget.release(bytes);
             QueuedStanza queued = number == 0
-                    ? services.numbered(stanza)
+                    ? services.routedSequence.next(stanza, federation.nanos())
                     : new QueuedStanza(stanza, sequenceId, number, 0, federation.nanos());
             DomainLink link = closed ? null : admit(pair, from);
             if (link == null) {
                 services.bounce(queued, closed ? FederationGateway.notReachable(stanza) : TOO_MANY_LINKS);
-            } else {
-                link.submit(queued, source);
+            } else if (link.submit(queued, source, handled)) {
+                return;
+            }
+            if (handled != null) {
+                handled.complete(null);
             }
         });
         return null;
+    }
+
+    /**
+     * Defers the acknowledgement of the stanza that {@code source} is handling until the returned future completes.
+     * Returns null if there is no acknowledgement to defer.
+     *
+     * <p>The delay matters only if the stanza enters a {@link LinkFailoverBuffer}. However, that is decided later, on the
+     * federation event loop, and an acknowledgement can be deferred only while its stanza is being handled.
+     */
+    private static @Nullable CompletableFuture<Void> deferAcknowledgement(@Nullable StanzaSource source) {
+        if (!(source instanceof Endpoint endpoint)
+                || !endpoint.loop().inEventLoop()
+                || (endpoint instanceof ClientSession session
+                        && !session.management().isEnabled())) {
+            return null;
+        }
+        CompletableFuture<Void> handled = new CompletableFuture<>();
+        endpoint.deferAckUntil(handled);
+        return handled;
     }
 
     private static boolean isTooLarge(Stanza stanza) {
