@@ -10,10 +10,17 @@ import static org.trestle.xmpp.server.PubSubClient.pubsub;
 import static org.trestle.xmpp.stanza.Iq.Type.GET;
 import static org.trestle.xmpp.stanza.Iq.Type.SET;
 
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.store.KeyValueQuery;
+import org.trestle.store.KeyValueQueryResult;
+import org.trestle.store.Store;
 import org.trestle.xmpp.feature.pubsub.model.PubSubLimits;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
 import org.trestle.xmpp.feature.pubsub.store.NodeRepository;
@@ -115,6 +122,42 @@ final class PepTest extends PubSubFixture {
             PubSubClient.content(phone.response(fromPhone.get(i)));
         }
         assertEquals(30, phone.ids(ALICE, PubSubNamespaces.READ_MARKERS).size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReadThatOverlapsARepublicationReturnsTheItem(boolean versionLags) throws Exception {
+        alice.set(publication("devices", "current", VALUE));
+        Store real = cluster.node(1).store;
+        long oldVersion =
+                await(real.read(KeyValueQuery.key(ALICE.toString(), ""))).version();
+        CompletableFuture<Void> listed = new CompletableFuture<>();
+        CompletableFuture<Void> republished = new CompletableFuture<>();
+        // The store pauses after it has listed the items. It can also report the old version with the new records.
+        Store pausing = (Store) Proxy.newProxyInstance(
+                Store.class.getClassLoader(), new Class<?>[] {Store.class}, (proxy, method, arguments) -> {
+                    KeyValueQuery query = (KeyValueQuery) arguments[0];
+                    return real.read(query).thenCompose(page -> {
+                        KeyValueQueryResult reported = new KeyValueQueryResult(
+                                page.owner(),
+                                versionLags ? oldVersion : page.version(),
+                                page.ownerBytes(),
+                                page.records(),
+                                page.complete());
+                        return !query.values() && listed.complete(null)
+                                ? republished.thenApply(done -> reported)
+                                : CompletableFuture.completedFuture(reported);
+                    });
+                });
+        var read = new PubSubStore(cluster.node(1), pausing, cluster.timers)
+                .run(ALICE, null, cluster.loop(), transaction -> {
+                    NodeRepository nodes = NodeRepository.personal(transaction);
+                    return nodes.items(nodes.keys(nodes.require("devices")));
+                });
+        await(listed);
+        alice.set(publication("devices", "current", VALUE));
+        republished.complete(null);
+        assertEquals(1, await(read).result().size());
     }
 
     @Test

@@ -230,7 +230,7 @@ public final class NodeRepository {
         transaction.load(List.copyOf(transaction.list(ITEMS + scope).keySet()));
     }
 
-    /** Reads items. An item that was deleted after its key was listed is left out. */
+    /** Reads items. An item that this transaction has deleted is left out. */
     public List<PublishedItem> items(List<ItemKey> keys) {
         transaction.load(keys.stream().map(ItemKey::key).toList());
         List<PublishedItem> items = new ArrayList<>();

@@ -22,7 +22,8 @@ import org.trestle.xmpp.stanza.StanzaErrorException;
 
 /**
  * Runs {@linkplain AccountPubSubTransaction transactions} on the stored pubsub data of accounts. A transaction commits as one
- * conditional log command, and is retried if another cluster node has changed the same data first. Thread-safe.
+ * conditional log command, and is retried if another cluster node has changed the same data first. It is also
+ * retried if the data changes between two of its reads. Thread-safe.
  */
 public final class PubSubStore {
     private static final int MAX_ATTEMPTS = 50;
@@ -105,6 +106,10 @@ public final class PubSubStore {
 
         private void read(KeyValueQuery query) {
             then(store.read(query), page -> {
+                if (cache.isOutdatedBy(query, page)) {
+                    restart();
+                    return;
+                }
                 KeyValueQuery next = cache.add(query, page);
                 if (next == null) {
                     evaluate();
@@ -123,15 +128,22 @@ public final class PubSubStore {
             then(sender == null ? tables.commit(change.build()) : sender.commit(tables, change.build()), outcome -> {
                 if (outcome.applied()) {
                     then(tables.awaitAppliedEverywhere().handle((done, failure) -> committed), result::complete);
-                } else if (++attempts < MAX_ATTEMPTS) {
-                    cache = new RecordCache(account);
-                    evaluate();
                 } else {
-                    result.completeExceptionally(new StanzaErrorException(
-                            Condition.RESOURCE_CONSTRAINT,
-                            "the account's data is being changed by too many requests at once; try again"));
+                    restart();
                 }
             });
+        }
+
+        /** Discards the records that have been read, because another transaction has changed them, and runs the work again. */
+        private void restart() {
+            if (++attempts < MAX_ATTEMPTS) {
+                cache = new RecordCache(account);
+                evaluate();
+            } else {
+                result.completeExceptionally(new StanzaErrorException(
+                        Condition.RESOURCE_CONSTRAINT,
+                        "the account's data is being changed by too many requests at once; try again"));
+            }
         }
 
         private <V> void then(CompletionStage<V> step, Consumer<V> next) {

@@ -9,6 +9,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.store.KeyValueQuery;
 import org.trestle.store.KeyValueQueryResult;
@@ -50,6 +51,21 @@ final class RecordCache {
     /** Returns all query results that the transaction has read. Its commit is conditional on these being unchanged. */
     List<KeyValueQueryResult> pages() {
         return pages;
+    }
+
+    /**
+     * Returns whether a new page shows that the account's records may have changed since the earlier pages were read.
+     * Comparing versions is not enough, because the records of a page can be newer than its version.
+     */
+    boolean isOutdatedBy(KeyValueQuery query, KeyValueQueryResult page) {
+        if (!pages.isEmpty() && pages.get(0).version() != page.version()) {
+            return true;
+        }
+        if (!page.complete() || query.keys().isEmpty()) {
+            return false;
+        }
+        Set<String> found = page.records().stream().map(KeyValueRecord::key).collect(Collectors.toSet());
+        return query.keys().stream().anyMatch(key -> sizes.containsKey(key) && !found.contains(key));
     }
 
     /**
