@@ -1,6 +1,7 @@
 package org.trestle.xmpp.feature;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
@@ -30,4 +31,15 @@ public interface ArchivedOfflineMessageSink {
      * time. A session that later sends its initial presence to this node does not receive the deleted copies.
      */
     void discard(BareJid account, BiPredicate<String, Instant> filter);
+
+    /** Returns the archive IDs of the account's offline copies that were stored at or after {@code since}. */
+    List<String> ids(BareJid account, Instant since);
+
+    /**
+     * Stops this node from starting to deliver the account's offline messages, while the caller decides which copies to
+     * delete.
+     *
+     * @return the task that ends the pause. The caller must run it exactly once
+     */
+    Runnable pauseDelivery(BareJid account);
 }

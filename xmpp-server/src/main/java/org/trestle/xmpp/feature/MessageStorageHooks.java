@@ -32,6 +32,9 @@ public final class MessageStorageHooks {
 
         /** Reads the {@code metadata} element of XEP-0313, which names the oldest and the newest message. */
         CompletionStage<Element> metadata(BareJid account);
+
+        /** Deletes the account's offline copies of the messages that its archive still has. */
+        CompletionStage<Void> discardOfflineCopies(BareJid account);
     }
 
     private final List<Listener> listeners = new ArrayList<>();
@@ -78,15 +81,13 @@ public final class MessageStorageHooks {
      *     offline messages are then kept
      */
     public CompletionStage<@Nullable Element> startArchiveSync(BareJid account) {
-        if (archives == null || !archives.hasArchive(account)) {
+        Archives installed = archives;
+        if (installed == null || !installed.hasArchive(account)) {
             return CompletableFuture.completedFuture(null);
         }
-        ArchivedOfflineMessageSink copies = offlineCopies;
-        return archives.metadata(account).<@Nullable Element>thenApply(metadata -> {
-            if (copies != null) {
-                copies.discard(account, (id, time) -> true);
-            }
-            return metadata;
-        });
+        return installed
+                .metadata(account)
+                .<@Nullable Element>thenCompose(metadata ->
+                        installed.discardOfflineCopies(account).<@Nullable Element>thenApply(done -> metadata));
     }
 }

@@ -16,13 +16,19 @@ import static org.trestle.xmpp.server.RoomFixture.reads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.store.ArchiveIdentifier;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
@@ -208,6 +214,69 @@ final class AccountArchiveTest extends ArchiveFixture {
         Peer again = cluster.node(2).client("bob", "b");
         assertEquals("archived.", found(again, ""));
         again.available(0).expectMessage("only offline");
+        again.expectNothing();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void offlineCopiesOfMessagesThatHaveLeftTheArchiveAreDelivered(boolean bind2) throws Exception {
+        bobLeaves();
+        alice.chat(Jid.of(BOB), "expired").expectNothing();
+        long expired = cluster.timers.now().toEpochMilli();
+        cluster.timers.advance(Duration.ofSeconds(1));
+        alice.chat(Jid.of(BOB), "a").chat(Jid.of(BOB), "b").expectNothing();
+        await(cluster.node(0)
+                .store
+                .write()
+                .trim(ArchiveIdentifier.messagesOf(BOB), expired)
+                .commit());
+
+        Peer again = cluster.node(2).client("bob", "b");
+        if (bind2) {
+            await(cluster.node(2).core.features().storedMessages().startArchiveSync(BareJid.of(BOB)));
+        } else {
+            assertEquals("a", found(again, page("<max>1</max>")));
+        }
+        again.available(0).expectMessage("expired");
+        again.expectNothing();
+    }
+
+    @Test
+    void aFailedQueryDeletesNoOfflineCopy() throws Exception {
+        bobLeaves();
+        alice.chat(Jid.of(BOB), "unread").expectNothing();
+        Peer again = cluster.node(2).client("bob", "b");
+        assertRefused(Condition.ITEM_NOT_FOUND, last(archive(again, page("<after>expired</after>"))));
+        again.available(0).expectMessage("unread");
+    }
+
+    @Test
+    void presenceThatIsSentDuringAQueryCausesNoDuplicate() throws Exception {
+        bobLeaves();
+        alice.chat(Jid.of(BOB), "archived");
+        chat(alice, BOB, "<body>only offline</body><no-permanent-store xmlns='urn:xmpp:hints'/>")
+                .expectNothing();
+        Peer again = cluster.node(2).client("bob", "b");
+        CompletableFuture<Boolean> unblock = new CompletableFuture<>();
+        cluster.node(2).store.locally(replica -> unblock.join(), false);
+        try {
+            again.send(Iq.of(
+                    Iq.Type.SET,
+                    null,
+                    Jid.of(BOB),
+                    "sync",
+                    Element.of("query", MAM).build()));
+            again.send(Presence.of(Presence.Type.AVAILABLE, null, null));
+            RoomFixture.upTo(again, Presence.class::isInstance);
+        } finally {
+            unblock.complete(true);
+        }
+        // The query result, the IQ result and the unarchived message may arrive in any order.
+        List<String> received = Stream.of(again.expect(), again.expect(), again.expect())
+                .map(each -> each.children().get(0).name())
+                .sorted()
+                .toList();
+        assertEquals(List.of("body", "fin", "result"), received);
         again.expectNothing();
     }
 

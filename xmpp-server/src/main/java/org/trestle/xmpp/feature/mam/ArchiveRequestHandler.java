@@ -3,16 +3,12 @@ package org.trestle.xmpp.feature.mam;
 import io.micrometer.core.instrument.Counter;
 import java.time.Instant;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiPredicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.store.ArchiveIdentifier;
-import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
 import org.trestle.xmpp.archive.ArchivePayload;
@@ -21,7 +17,6 @@ import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
-import org.trestle.xmpp.feature.ArchivedOfflineMessageSink;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqHandler;
@@ -49,7 +44,7 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
     }
 
     private final FeatureServices services;
-    private final MessageStorageHooks storedMessages;
+    private final OfflineCopyCleaner offlineCopies;
     private final ArchivePolicy policy;
     private final ArchivePreferenceStore preferences;
     private final AccountTaskQueue reads = new AccountTaskQueue();
@@ -57,7 +52,7 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
 
     ArchiveRequestHandler(FeatureContext context, ArchivePolicy policy, ArchivePreferenceStore preferences) {
         this.services = context.services();
-        this.storedMessages = context.storedMessages();
+        this.offlineCopies = new OfflineCopyCleaner(services.store(), context.storedMessages());
         this.policy = policy;
         this.preferences = preferences;
         this.queries = services.registry().counter("xmpp.archive.queries");
@@ -96,19 +91,23 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
                 ArchiveRequest.parse(request.element(), ArchiveIdentifier.messagesOf(account.toString()));
         ArchiveQuery query = parsed.query();
         queries.increment();
-        if (parsed.index() == 0 && isCatchUp(query)) {
-            // The client is catching up from its archive, so delete the offline copies of the messages that it will
-            // read. Do this before the query runs: clients send their initial presence without waiting for the results,
-            // and would then receive each message twice.
-            discardOfflineCopies(account, (id, time) -> time.toEpochMilli() >= query.start());
-        }
+        boolean catchUp = parsed.index() == 0 && isCatchUp(query);
+        // A client that catches up from its archive sends its initial presence without waiting for the results. Pause
+        // the offline delivery until the copies have been deleted, so that the client does not receive messages twice.
+        Runnable resumeDelivery = catchUp ? offlineCopies.pauseDelivery(account) : () -> {};
         read(
-                request,
-                session,
-                () -> parsed.read(services.store()).thenApply(page -> {
-                    discardOfflineCopies(account, page);
-                    return ArchiveResults.of(request.iq(), parsed, page, ArchiveRequestHandler::decode);
-                }));
+                        request,
+                        session,
+                        () -> parsed.read(services.store()).thenCompose(page -> {
+                            CompletionStage<Void> discarded = catchUp
+                                    ? offlineCopies.discardSince(account, Instant.ofEpochMilli(query.start()))
+                                    : CompletableFuture.completedFuture(null);
+                            return discarded.thenApply(done -> {
+                                offlineCopies.discardPage(account, page);
+                                return ArchiveResults.of(request.iq(), parsed, page, ArchiveRequestHandler::decode);
+                            });
+                        }))
+                .whenComplete((answered, failed) -> resumeDelivery.run());
     }
 
     /** Returns whether the client is reading all conversations from some point up to the present. */
@@ -119,18 +118,6 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
                 && query.end() == Long.MAX_VALUE
                 && query.beforeId() == null
                 && query.ids().isEmpty();
-    }
-
-    private void discardOfflineCopies(BareJid account, ArchivePage page) {
-        Set<String> ids = page.records().stream().map(ArchiveRecord::id).collect(Collectors.toSet());
-        discardOfflineCopies(account, (id, time) -> ids.contains(id));
-    }
-
-    private void discardOfflineCopies(BareJid account, BiPredicate<String, Instant> filter) {
-        ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
-        if (copies != null) {
-            copies.discard(account, filter);
-        }
     }
 
     /**
@@ -156,8 +143,11 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
     /**
      * Runs an archive read after the account's earlier reads have finished, and sends the resulting stanzas to the
      * session. The last of these stanzas is the IQ result.
+     *
+     * @return a stage that completes when the read has ended, successfully or not
      */
-    private void read(IqRequest request, ClientSession session, Supplier<CompletionStage<List<Stanza>>> read) {
+    private CompletionStage<Void> read(
+            IqRequest request, ClientSession session, Supplier<CompletionStage<List<Stanza>>> read) {
         CompletionStage<Void> answered = reads.submit(session.address().bareJid(), () -> {
             CompletableFuture<Void> sent = new CompletableFuture<>();
             if (session.isClosed()) {
@@ -179,6 +169,7 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
         if (request.iq().type() == Iq.Type.GET) {
             session.pending(request.iq(), answered); // Count only a get as pending; IqDispatcher counts each set.
         }
+        return answered;
     }
 
     private static void send(IqRequest request, ClientSession session, List<Stanza> stanzas) {
@@ -216,5 +207,10 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
     @Override
     public CompletionStage<Element> metadata(BareJid account) {
         return ArchiveResults.metadata(services.store(), ArchiveIdentifier.messagesOf(account.toString()));
+    }
+
+    @Override
+    public CompletionStage<Void> discardOfflineCopies(BareJid account) {
+        return offlineCopies.discardSince(account, Instant.EPOCH);
     }
 }

@@ -27,10 +27,12 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
 
     private final FeatureContext context;
     private final OfflineStore store;
+    private final OfflineDelivery delivery;
 
-    OfflineArchivedMessageStore(FeatureContext context, OfflineStore store) {
+    OfflineArchivedMessageStore(FeatureContext context, OfflineStore store, OfflineDelivery delivery) {
         this.context = context;
         this.store = store;
+        this.delivery = delivery;
     }
 
     @Override
@@ -57,21 +59,41 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
 
     @Override
     public void discard(BareJid account, BiPredicate<String, Instant> filter) {
-        String name = account.toString();
-        if (store.isEmpty(name)) {
-            return;
-        }
-        List<String> keys = new ArrayList<>();
-        for (Row row : store.of(name)) {
-            OfflineMessage copy = OfflineMessage.decode(row.value());
-            if (copy != null && copy.archived() && filter.test(row.key().substring(name.length() + 1), copy.since())) {
-                keys.add(row.key());
-            }
-        }
+        List<String> keys = matchingIds(account, filter).stream()
+                .map(id -> account + "/" + id)
+                .toList();
         if (!keys.isEmpty()) {
             // A failed deletion is harmless: the client then also receives the offline copies, and recognizes them as
             // duplicates by their stanza IDs.
-            store.remove(keys);
+            CompletionStage<?> removed = store.remove(keys);
+            Runnable resume = pauseDelivery(account);
+            removed.whenComplete((outcome, failed) -> resume.run());
         }
+    }
+
+    @Override
+    public List<String> ids(BareJid account, Instant since) {
+        return matchingIds(account, (id, time) -> !time.isBefore(since));
+    }
+
+    private List<String> matchingIds(BareJid account, BiPredicate<String, Instant> filter) {
+        String name = account.toString();
+        if (store.isEmpty(name)) {
+            return List.of();
+        }
+        List<String> ids = new ArrayList<>();
+        for (Row row : store.of(name)) {
+            OfflineMessage copy = OfflineMessage.decode(row.value());
+            String id = row.key().substring(name.length() + 1);
+            if (copy != null && copy.archived() && filter.test(id, copy.since())) {
+                ids.add(id);
+            }
+        }
+        return ids;
+    }
+
+    @Override
+    public Runnable pauseDelivery(BareJid account) {
+        return delivery.pauseAccount(account.toString());
     }
 }

@@ -107,6 +107,10 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
     private final RouteHooks route;
     private final OfflineStore store;
     private final Map<String, SessionDelivery> deliveries = new ConcurrentHashMap<>();
+
+    /** The number of pauses in effect for each account; see {@link #pauseAccount}. */
+    private final Map<String, Integer> pauses = new ConcurrentHashMap<>();
+
     private final AtomicLong pings = new AtomicLong();
     private final Counter delivered;
 
@@ -131,6 +135,16 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
                 session.onLoop(() -> available(session));
             }
         }
+    }
+
+    /** Starts no delivery for the account until the returned task has run. Pauses may overlap. Thread-safe. */
+    Runnable pauseAccount(String account) {
+        pauses.merge(account, 1, Integer::sum);
+        return () -> {
+            if (pauses.computeIfPresent(account, (same, count) -> count == 1 ? null : count - 1) == null) {
+                check(account);
+            }
+        };
     }
 
     @Override
@@ -172,7 +186,10 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
 
     private void start(ClientSession session) {
         String account = session.address().bareJid().toString();
-        if (session.isClosed() || !canReceive(account, session.id()) || store.isEmpty(account)) {
+        if (session.isClosed()
+                || !canReceive(account, session.id())
+                || pauses.containsKey(account)
+                || store.isEmpty(account)) {
             return;
         }
         SessionDelivery now = deliveries.computeIfAbsent(session.id(), id -> new SessionDelivery(session));

@@ -80,7 +80,7 @@ public final class OfflineFeature implements Feature {
         context.undeliverable((message, account, sender) -> storeMessage(context, store, message, account, sender));
         context.onAvailable(delivery::available);
         context.route().beforeLogDelivery(delivery::beforeLogDelivery);
-        context.storedMessages().offlineCopies(new OfflineArchivedMessageStore(context, store));
+        context.storedMessages().offlineCopies(new OfflineArchivedMessageStore(context, store, delivery));
         context.iqResponses(OfflineDelivery.PING_ID_PREFIX, delivery::answered);
         closed = false;
         context.untilClosed(() -> closed = true);
