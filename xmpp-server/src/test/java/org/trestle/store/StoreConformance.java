@@ -95,6 +95,28 @@ public abstract class StoreConformance {
     }
 
     @Test
+    void aFilteredQueryCountsALimitedNumberOfRecords() throws Exception {
+        List<ArchiveEntry> entry = List.of(new ArchiveEntry(ALICE, "b"));
+        for (int batch = 0; batch < 2; batch++) {
+            StoreWrite write = store().write();
+            for (int i = 0; i < ArchivePage.MAX_COUNTED_RECORDS / 2; i++) {
+                write.append(entry, new byte[1]);
+            }
+            commit(write);
+        }
+        ArchiveQuery.Builder byTime = ArchiveQuery.of(ALICE).start(1).max(0).counted(true);
+        assertEquals(ArchivePage.MAX_COUNTED_RECORDS, page(byTime).total());
+        commit(store().write().append(entry, new byte[1]));
+        assertEquals(ArchivePage.NOT_COUNTED, page(byTime).total());
+        assertEquals(
+                ArchivePage.NOT_COUNTED,
+                page(ArchiveQuery.of(ALICE).peer("b").counted(true)).total());
+        assertEquals(
+                ArchivePage.MAX_COUNTED_RECORDS + 1,
+                page(ArchiveQuery.of(ALICE)).total());
+    }
+
+    @Test
     void aListenerLearnsTheIdsThatQueriesReturn() throws Exception {
         List<String> ids = new CopyOnWriteArrayList<>();
         store().listen((index, operations) -> {

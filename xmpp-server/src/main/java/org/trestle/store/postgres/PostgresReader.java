@@ -130,7 +130,11 @@ final class PostgresReader {
         if (!query.isFiltered()) {
             total = sql.number("SELECT records FROM trestle_archives WHERE id = ?", PostgresSchema.id(query.archive()));
         } else if (query.counted() || !query.ids().isEmpty()) {
-            total = sql.number("SELECT count(*)" + where.text, where.arguments.toArray());
+            long count = sql.number(
+                    "SELECT count(*) FROM (SELECT 1" + where.text + " LIMIT " + (ArchivePage.MAX_COUNTED_RECORDS + 1)
+                            + ") matches",
+                    where.arguments.toArray());
+            total = count > ArchivePage.MAX_COUNTED_RECORDS ? ArchivePage.NOT_COUNTED : count;
         }
         where.between(query.pageAfter(), query.pageBefore());
         String order = query.fromEnd() ? "ORDER BY time DESC, sequence DESC" : "ORDER BY time, sequence";

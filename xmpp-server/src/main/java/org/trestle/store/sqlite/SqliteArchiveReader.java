@@ -156,7 +156,11 @@ final class SqliteArchiveReader {
         }
 
         long count(Range range) throws SQLException {
-            return database.number("SELECT count(*) FROM " + entries() + " WHERE" + condition(), arguments(range));
+            long count = database.number(
+                    "SELECT count(*) FROM (SELECT 1 FROM " + entries() + " WHERE" + condition() + " LIMIT "
+                            + (ArchivePage.MAX_COUNTED_RECORDS + 1) + ")",
+                    arguments(range));
+            return count > ArchivePage.MAX_COUNTED_RECORDS ? ArchivePage.NOT_COUNTED : count;
         }
 
         private boolean add(ResultSet row) throws SQLException {
