@@ -27,7 +27,7 @@ public interface StoreWrite {
      * the write is based.
      *
      * <p>A conditional write is also checked against the owner's quota. Records in these pages that the write replaces
-     * or deletes count as freed space.
+     * or deletes count as freed space. Its deletions count towards the owner's daily limit.
      */
     StoreWrite ifUnchanged(KeyValueQueryResult page);
 

@@ -40,6 +40,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     private final StoreMaintenance maintenance;
     private final StoreMeters meters;
     private final ListenerRegistration limitChanges;
+    private final DailyUsageTracker deletionUsage = new DailyUsageTracker();
     private volatile ExternalArchiveStorage tier = ExternalArchiveStorage.NONE;
 
     /**
@@ -235,6 +236,11 @@ public final class ReplicatedStore implements Store, AutoCloseable {
 
     Tables tables() {
         return cluster.tables();
+    }
+
+    /** Returns the bytes that each owner has added to the list of past deletions today. */
+    DailyUsageTracker deletionUsage() {
+        return deletionUsage;
     }
 
     long now() {

@@ -23,6 +23,9 @@ import org.trestle.store.codec.OperationCodec;
 final class ReplicatedStoreWrite implements StoreWrite {
     private static final byte[] EMPTY = new byte[0];
 
+    /** The bytes that a record is charged against a daily limit in addition to its encoded size. */
+    private static final int RECORD_OVERHEAD_BYTES = 128;
+
     private final ReplicatedStore store;
     private final List<StoreOperation> operations = new ArrayList<>(2);
     private final List<KeyValueQueryResult> pages = new ArrayList<>();
@@ -52,17 +55,20 @@ final class ReplicatedStoreWrite implements StoreWrite {
         List<byte[]> records = new ArrayList<>(operations.size());
         Map<String, Long> versions = new TreeMap<>();
         long bytes = 0;
-        boolean grows = false;
+        long deletionBytes = 0;
+        boolean appends = false;
+        boolean puts = false;
         for (StoreOperation operation : operations) {
             byte[] record = OperationCodec.encode(operation);
             records.add(record);
             bytes += record.length + Integer.BYTES;
             if (operation instanceof StoreOperation.Append || operation instanceof StoreOperation.Import) {
-                grows = true;
+                appends = true;
             } else if (operation instanceof StoreOperation.Put put) {
-                grows |= pages.stream().noneMatch(page -> page.owner().equals(put.owner()));
+                puts = true;
                 versions.put(OptimisticLockVersions.key(put.owner()), Change.ANY);
             } else if (operation instanceof StoreOperation.Delete delete) {
+                deletionBytes += record.length + RECORD_OVERHEAD_BYTES;
                 versions.put(OptimisticLockVersions.key(delete.owner()), Change.ANY);
             } else if (operation instanceof StoreOperation.DeleteOwner delete) {
                 versions.put(OptimisticLockVersions.key(delete.owner()), Change.ANY);
@@ -73,6 +79,7 @@ final class ReplicatedStoreWrite implements StoreWrite {
                     Reason.QUOTA,
                     "one write can hold at most " + (MAX_BYTES >> 10) + " KiB and " + MAX_OPERATIONS + " records");
         }
+        boolean grows = false;
         for (KeyValueQueryResult page : pages) {
             grows |= checkQuota(page);
             // Two pages may depend on the same version row but have been read at different versions. Make the write
@@ -83,12 +90,34 @@ final class ReplicatedStoreWrite implements StoreWrite {
                     page.version(),
                     (a, b) -> a == Change.ANY ? b : Math.min(a, b));
         }
-        if (grows && !store.admits()) {
+        if ((appends || puts) && !store.admits()) {
             throw store.refused(Reason.FULL, "the server's storage is full");
         }
-        versions.forEach((key, expected) -> change.put(LatestStoreWritePosition.TABLE, key, EMPTY, expected));
         long now = store.now();
+        if (!pages.isEmpty()) {
+            chargeDeletions(pages.get(0).owner(), deletionBytes, grows || (puts && deletionBytes > 0), now);
+        }
+        versions.forEach((key, expected) -> change.put(LatestStoreWritePosition.TABLE, key, EMPTY, expected));
         records.forEach(record -> change.record(record, now));
+    }
+
+    /**
+     * Enforces the daily limit on an owner's deletions. Every node keeps each deletion for
+     * {@link StoreMaintenance#DELETION_RETENTION}, outside the owner's quota, so replacing a record in a loop would
+     * otherwise fill the disks.
+     *
+     * @param refusable whether the write adds data. A write that only deletes is counted, but never refused
+     */
+    private void chargeDeletions(String owner, long bytes, boolean refusable, long now) {
+        if (refusable
+                && store.deletionUsage().used(owner, now) >= store.limits().keyedBytes()) {
+            throw store.refused(
+                    Reason.QUOTA,
+                    "too many items of " + owner + " have been replaced or deleted today; try again after 00:00 UTC");
+        }
+        if (bytes > 0) {
+            store.deletionUsage().add(owner, bytes, now);
+        }
     }
 
     /**

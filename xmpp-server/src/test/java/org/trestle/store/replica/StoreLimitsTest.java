@@ -125,13 +125,43 @@ final class StoreLimitsTest extends StoreFixture {
                         .count());
     }
 
+    /** Replaces a record by one under the next key, as the republication of a PEP item does. */
+    private CompletionStage<?> republish(String owner, int number) throws Exception {
+        return store(0).write()
+                .ifUnchanged(await(store(0).read(KeyValueQuery.prefix(owner, ""))))
+                .delete(owner, "item" + (number - 1))
+                .put(owner, "item" + number, new byte[1])
+                .commit();
+    }
+
+    @Test
+    void anOwnerCanReplaceALimitedNumberOfRecordsPerDay() throws Exception {
+        start(1);
+        limit(0, LARGE, 500, 0, 1);
+        for (int i = 1; i <= 4; i++) {
+            await(republish("a", i));
+        }
+        assertEquals(StoreException.Reason.QUOTA, refusal(republish("a", 5)));
+        assertEquals(StoreException.Reason.QUOTA, refusal(put("new", 1)));
+        await(put("item4", 0));
+        await(store(0).write()
+                .ifUnchanged(await(store(0).read(KeyValueQuery.prefix("a", ""))))
+                .delete("a", "item4")
+                .commit());
+        await(republish("b", 1));
+        cluster.advance(Duration.ofDays(1));
+        await(republish("a", 5));
+    }
+
     @Test
     void aFullStoreRefusesAdditionsAndDeletesNothing() throws Exception {
         start(3);
         chat("kept");
+        await(republish("a", 1));
         limit(0, LARGE, LARGE, 0, Long.MAX_VALUE / 2);
         cluster.runUntil(() -> !store(0).admits());
         assertEquals(StoreException.Reason.FULL, refusal(put("key", 1)));
+        assertEquals(StoreException.Reason.FULL, refusal(republish("a", 2)));
         assertEquals(
                 StoreException.Reason.FULL,
                 refusal(store(1).write()
