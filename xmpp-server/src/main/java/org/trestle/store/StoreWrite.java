@@ -32,6 +32,12 @@ public interface StoreWrite {
     StoreWrite ifUnchanged(KeyValueQueryResult page);
 
     /**
+     * Counts the message that this write archives towards the daily limit of the account that sent it. The write is
+     * refused if the account has reached that limit.
+     */
+    StoreWrite sentBy(String account);
+
+    /**
      * Adds this write's operations to a change. Several writes may be added to one change, but at most one of them may
      * modify key-value records or delete an owner's data.
      *

@@ -41,6 +41,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     private final StoreMeters meters;
     private final ListenerRegistration limitChanges;
     private final DailyUsageTracker deletionUsage = new DailyUsageTracker();
+    private final DailyUsageTracker senderUsage = new DailyUsageTracker();
     private volatile ExternalArchiveStorage tier = ExternalArchiveStorage.NONE;
 
     /**
@@ -241,6 +242,11 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     /** Returns the bytes that each owner has added to the list of past deletions today. */
     DailyUsageTracker deletionUsage() {
         return deletionUsage;
+    }
+
+    /** Returns the bytes that each sender has added to archives today. */
+    DailyUsageTracker senderUsage() {
+        return senderUsage;
     }
 
     long now() {

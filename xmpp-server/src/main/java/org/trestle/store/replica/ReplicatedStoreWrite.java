@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
@@ -29,6 +30,7 @@ final class ReplicatedStoreWrite implements StoreWrite {
     private final ReplicatedStore store;
     private final List<StoreOperation> operations = new ArrayList<>(2);
     private final List<KeyValueQueryResult> pages = new ArrayList<>();
+    private @Nullable String sender;
 
     ReplicatedStoreWrite(ReplicatedStore store) {
         this.store = store;
@@ -47,6 +49,12 @@ final class ReplicatedStoreWrite implements StoreWrite {
     }
 
     @Override
+    public StoreWrite sentBy(String account) {
+        sender = account;
+        return this;
+    }
+
+    @Override
     public void addTo(Change.Builder change) {
         if (!store.isAvailable()) {
             throw new StoreException(
@@ -56,14 +64,15 @@ final class ReplicatedStoreWrite implements StoreWrite {
         Map<String, Long> versions = new TreeMap<>();
         long bytes = 0;
         long deletionBytes = 0;
-        boolean appends = false;
+        int messageBytes = 0;
         boolean puts = false;
         for (StoreOperation operation : operations) {
             byte[] record = OperationCodec.encode(operation);
             records.add(record);
             bytes += record.length + Integer.BYTES;
             if (operation instanceof StoreOperation.Append || operation instanceof StoreOperation.Import) {
-                appends = true;
+                // One message may be written as two records, for its sender and its recipient. It counts once.
+                messageBytes = Math.max(messageBytes, record.length + RECORD_OVERHEAD_BYTES);
             } else if (operation instanceof StoreOperation.Put put) {
                 puts = true;
                 versions.put(OptimisticLockVersions.key(put.owner()), Change.ANY);
@@ -90,15 +99,30 @@ final class ReplicatedStoreWrite implements StoreWrite {
                     page.version(),
                     (a, b) -> a == Change.ANY ? b : Math.min(a, b));
         }
-        if ((appends || puts) && !store.admits()) {
+        if ((messageBytes > 0 || puts) && !store.admits()) {
             throw store.refused(Reason.FULL, "the server's storage is full");
         }
         long now = store.now();
+        if (sender != null) {
+            chargeSender(sender, messageBytes, now);
+        }
         if (!pages.isEmpty()) {
             chargeDeletions(pages.get(0).owner(), deletionBytes, grows || (puts && deletionBytes > 0), now);
         }
         versions.forEach((key, expected) -> change.put(LatestStoreWritePosition.TABLE, key, EMPTY, expected));
         records.forEach(record -> change.record(record, now));
+    }
+
+    /** Enforces a sender's daily limit, which slows the rate at which one account can displace the history of others. */
+    private void chargeSender(String account, long bytes, long now) {
+        long limit = store.limits().dailySenderBytes();
+        if (store.senderUsage().used(account, now) >= limit) {
+            throw store.refused(
+                    Reason.QUOTA,
+                    "this account has reached its daily limit of " + ReplicatedStateMemoryUsage.mebibytes(limit)
+                            + " of archived messages; try again after 00:00 UTC");
+        }
+        store.senderUsage().add(account, bytes, now);
     }
 
     /**

@@ -20,6 +20,9 @@ public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes,
 
     static final String TABLE = "store-limits";
 
+    /** The lowest daily limit of a sender, so that a small archive quota does not stop ordinary conversations. */
+    private static final long MIN_DAILY_SENDER_BYTES = 16L << 20;
+
     private static final String KEY = "limits";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
@@ -48,6 +51,11 @@ public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes,
             out.writeLong(reserveBytes);
         });
         return tables.commit(Change.of().put(TABLE, KEY, value).build());
+    }
+
+    /** Returns how many bytes one account may add to archives per day, through each node. */
+    long dailySenderBytes() {
+        return Math.max(MIN_DAILY_SENDER_BYTES, archiveBytes / 4);
     }
 
     /**

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.store.ArchiveIdentifier;
+import org.trestle.store.replica.StoreLimits;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.ClusterWideSetting;
@@ -297,5 +298,18 @@ final class AccountArchiveTest extends ArchiveFixture {
         assertEquals(250, bodies(first).size());
         assertHas("<count>260</count>", last(first));
         assertLacks("complete", last(first));
+    }
+
+    @Test
+    void aSenderHasADailyLimitOfArchivedBytes() throws Exception {
+        exhaustDailyLimit(cluster.node(0), ALICE);
+        alice.chat(bob.jid, "refused").expectError(Condition.POLICY_VIOLATION, bob.jid.toString());
+        bob.chat(alice.jid, "reply");
+        alice.expectMessage("reply");
+
+        await(new StoreLimits(0, 1L << 30, 1 << 20, 0, 1).save(cluster.node(0).tables));
+        alice.chat(bob.jid, "raised");
+        bob.expectMessage("raised");
+        assertEquals("replyraised.", found(bob, ""));
     }
 }

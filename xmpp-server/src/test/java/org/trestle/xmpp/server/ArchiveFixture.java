@@ -14,6 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
+import org.trestle.store.ArchiveEntry;
+import org.trestle.store.ArchiveIdentifier;
+import org.trestle.store.replica.StoreLimits;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
@@ -95,5 +98,18 @@ abstract class ArchiveFixture extends ReplicatedClusterFixture {
     void bobLeaves() throws Exception {
         bob.closeStream();
         cluster.settle();
+    }
+
+    /** Lowers the daily limit of senders to 16 MiB, and charges that much to the account without committing anything. */
+    static void exhaustDailyLimit(TestCluster.Node node, String account) throws Exception {
+        await(new StoreLimits(0, 1 << 20, 1 << 20, 0, 1).save(node.tables));
+        List<ArchiveEntry> entry = List.of(new ArchiveEntry(ArchiveIdentifier.messagesOf(account), ""));
+        for (int i = 0; i < 64; i++) {
+            node.store
+                    .write()
+                    .sentBy(account)
+                    .append(entry, new byte[256 << 10])
+                    .toChange();
+        }
     }
 }

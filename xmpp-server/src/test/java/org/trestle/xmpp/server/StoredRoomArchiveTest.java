@@ -162,4 +162,14 @@ final class StoredRoomArchiveTest extends RoomFixture {
                 List.of(),
                 ArchiveFixture.await(cluster.node(2).store.query(all)).records());
     }
+
+    @Test
+    void roomMessagesAreSubjectToTheSendersDailyLimit() throws Exception {
+        cluster.withReplication();
+        ArchiveFixture.exhaustDailyLimit(cluster.node(1), bob.jid.bare().toString());
+        sends(bob, Message.Type.GROUPCHAT, ROOM, "<body>refused</body>");
+        assertHas("policy-violation", reads(bob, "daily limit"));
+        sendGroupchat(carol, "accepted");
+        assertEquals("accepted", found(""));
+    }
 }

@@ -129,6 +129,9 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         }
         if (settings.archives() == ServerSettings.Archives.OFF && hasArchives()) {
             runCommand(0, "", "archive", "off");
+        } else if (hasArchives()) {
+            // The quota determines each sender's daily limit, which a fast machine could otherwise reach.
+            runCommand(0, "", "store", "limits", "--archive", "64G");
         }
         if (settings.federates()) {
             ServerSettings remote = settings.remote();

@@ -129,7 +129,7 @@ final class RoomMessageHandler {
         HistoryEntry entry =
                 new HistoryEntry(event, sender.jid().toString(), room.config().nonAnonymous(), null);
         if (store.archive().isEnabled(live) && ArchiveRules.isArchivable(message.content())) {
-            entry = store.archive().add(change, live, entry);
+            entry = store.archive().add(change, live, entry, sender.jid());
             if (resumable && RoomArchive.isAtomic(entry)) {
                 ArchiveDeduplicationTable.requireNew(
                         change, sender.jid(), session, ArchiveDeduplicationTable.ROOMS, number);

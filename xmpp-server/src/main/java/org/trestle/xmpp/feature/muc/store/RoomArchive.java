@@ -21,12 +21,14 @@ import org.trestle.store.StoreWrite;
 import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.archive.ArchiveRules;
+import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.muc.model.HistoryEntry;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.stanza.Payload;
 
@@ -52,6 +54,7 @@ public final class RoomArchive {
     private final Store store;
     private final Tables tables;
     private final Timers timers;
+    private final Endpoints endpoints;
     private final RoomStore rooms;
     private final BackgroundTaskHealth monitor;
     private final Map<BareJid, HistoryImport> imports = new ConcurrentHashMap<>();
@@ -60,6 +63,7 @@ public final class RoomArchive {
         this.store = services.store();
         this.tables = services.cluster().tables();
         this.timers = services.timers();
+        this.endpoints = services.endpoints();
         this.rooms = rooms;
         this.monitor = new BackgroundTaskHealth("room-archive", services.registry());
     }
@@ -112,9 +116,11 @@ public final class RoomArchive {
     /**
      * If the room is archived, adds the write that archives a message to the change that broadcasts the message.
      *
+     * @param sender the real JID of the occupant who sent the message, or null for a message from the room itself
      * @return the entry with its archive ID, or the unchanged entry if the room is not archived
      */
-    public HistoryEntry add(Change.Builder change, LiveRoom live, HistoryEntry entry) throws RoomException {
+    public HistoryEntry add(Change.Builder change, LiveRoom live, HistoryEntry entry, @Nullable Jid sender)
+            throws RoomException {
         Room room = live.room();
         if (room == null || !isEnabled(live)) {
             return entry;
@@ -124,6 +130,10 @@ public final class RoomArchive {
         StoreWrite write = store.write()
                 .importRecord(
                         entryOf(live.address().toString(), room, entry), id, Long.MAX_VALUE, entry.encodeRecord());
+        // Users of other servers are covered by the daily limit of their domain.
+        if (sender != null && !endpoints.remoteDomains().isRemote(sender.domain())) {
+            write.sentBy(sender.bare().toString());
+        }
         try {
             if (isAtomic(entry)) {
                 write.addTo(change);

@@ -263,12 +263,13 @@ public final class RoomHistory {
                     archived == null && !isPast(live, retraction.target()),
                     Condition.ITEM_NOT_FOUND,
                     "this room has no message with this ID");
-            HistoryEntry entry = store.archive().add(change, live, new HistoryEntry(notice, "", false, null));
+            HistoryEntry entry = store.archive().add(change, live, new HistoryEntry(notice, "", false, null), null);
             store.publishMessage(change, live, entry, RoomEventSourceStanza.NONE);
         } else {
             HistoryEntry left = target.stored().with(retraction.tombstone().bytes());
             HistoryEntry.Tombstone tombstone = new HistoryEntry.Tombstone(target.version(), target.id(), left);
-            HistoryEntry entry = store.archive().add(change, live, new HistoryEntry(notice, "", false, tombstone));
+            HistoryEntry entry =
+                    store.archive().add(change, live, new HistoryEntry(notice, "", false, tombstone), null);
             store.replaceMessage(change, live, entry, target.key());
         }
     }
