@@ -17,6 +17,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -70,7 +71,9 @@ public final class PostgresArchiveStorage implements ExternalArchiveStorage, Aut
     private final ListenerRegistration changes;
     private final Object poolLock = new Object();
     private @Nullable PostgresDatabase pool;
-    private volatile @Nullable String problem;
+
+    /** The latest failure of the database, or null if it has worked since. */
+    private final AtomicReference<@Nullable Exception> lastFailure = new AtomicReference<>();
 
     /**
      * The sequence number of the last store operation that this node has seen in PostgreSQL, or -1 before its first
@@ -114,7 +117,8 @@ public final class PostgresArchiveStorage implements ExternalArchiveStorage, Aut
 
     /** Returns why this node cannot use the configured database, or null if it can or none is configured. */
     public @Nullable String problem() {
-        return isConfigured() ? problem : null;
+        Exception failure = lastFailure.get();
+        return failure != null && isConfigured() ? PostgresDatabase.describe(failure) : null;
     }
 
     private boolean isConfigured() {
@@ -129,7 +133,7 @@ public final class PostgresArchiveStorage implements ExternalArchiveStorage, Aut
 
     @Override
     public boolean needsDeletions() {
-        return isConfigured() && (problem != null || shipped < 0);
+        return isConfigured() && (lastFailure.get() != null || shipped < 0);
     }
 
     private PostgresDatabase database() throws SQLException {
@@ -182,7 +186,7 @@ public final class PostgresArchiveStorage implements ExternalArchiveStorage, Aut
         }
         if (settings == null) {
             closePool();
-            problem = null;
+            lastFailure.set(null);
             running.set(false);
             start();
             return;
@@ -205,15 +209,16 @@ public final class PostgresArchiveStorage implements ExternalArchiveStorage, Aut
         timers.after(pause, this::submitStep);
     }
 
-    private void failed(Exception failure) {
+    /** Records a failure of the background work or of a query. Thread-safe. */
+    void failed(Exception failure) {
         if (PostgresDatabase.isBusy(failure)) {
             return;
         }
-        String reason = PostgresDatabase.describe(failure);
-        if (problem == null && !background.isShutdown()) {
-            LOG.warn("PostgreSQL is unavailable; the nodes keep all new messages until it is back: {}", reason);
+        if (lastFailure.getAndSet(failure) == null && !background.isShutdown()) {
+            LOG.warn(
+                    "PostgreSQL is unavailable; the nodes keep all new messages until it is back: {}",
+                    PostgresDatabase.describe(failure));
         }
-        problem = reason;
     }
 
     /**
@@ -224,18 +229,19 @@ public final class PostgresArchiveStorage implements ExternalArchiveStorage, Aut
         LatestStoreWritePosition head = store.head();
         boolean leads = cluster.status().role() == NodeRole.LEADER;
         boolean cleanupDue = leads && now - nextCleanupNanos >= 0;
-        if (problem != null || cleanupDue || now - nextCheckNanos >= 0) {
+        Exception failure = lastFailure.get();
+        if (failure != null || cleanupDue || now - nextCheckNanos >= 0) {
             nextCheckNanos = now + CHECK_INTERVAL.toNanos();
             check(head);
         }
         // Normally only the leader copies operations to the database. After a failure every node does, because only a
         // successful write proves that the database works again.
-        if (head != null && shipped < head.sequence() && (leads || problem != null)) {
+        if (head != null && shipped < head.sequence() && (leads || failure != null)) {
             shipped = shipper.shipBatch(database(), head, PostgresDatabase.DELETION_TIMEOUT);
         }
-        if (problem != null) {
+        // A query may have recorded a newer failure during this round. Only the next round can show that it is over.
+        if (failure != null && lastFailure.compareAndSet(failure, null)) {
             LOG.info("PostgreSQL is available again");
-            problem = null;
         }
         if (head == null || !leads) {
             return false;
@@ -299,7 +305,7 @@ public final class PostgresArchiveStorage implements ExternalArchiveStorage, Aut
     private <T> CompletionStage<T> read(Read<T> read) {
         LatestStoreWritePosition head = store.head();
         try {
-            return problem != null || head == null
+            return lastFailure.get() != null || head == null
                     ? CompletableFuture.failedFuture(unavailable())
                     : CompletableFuture.supplyAsync(() -> readNow(head, read), readers);
         } catch (RejectedExecutionException busy) {
@@ -309,7 +315,7 @@ public final class PostgresArchiveStorage implements ExternalArchiveStorage, Aut
 
     private <T> T readNow(LatestStoreWritePosition head, Read<T> read) {
         try {
-            for (int batches = 0; batches <= MAX_BATCHES_BEFORE_QUERY && problem == null; batches++) {
+            for (int batches = 0; batches <= MAX_BATCHES_BEFORE_QUERY && lastFailure.get() == null; batches++) {
                 Optional<T> result = database().transaction(sql -> {
                     // The statement timeout is shorter than the socket timeout, so that a slow query is cancelled and
                     // not mistaken for an outage.

@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.math.BigInteger;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -14,6 +16,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -22,8 +27,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.time.Timers;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
@@ -226,6 +233,45 @@ final class PostgresStoreTest extends StoreConformance {
         await(tables.commit(administration.prepare(settings, true)));
         cluster.runUntil(() -> tier.problem() == null);
         assertEquals("b", read(ArchiveQuery.of(ALICE)));
+    }
+
+    @Test
+    void aRoundOfBackgroundWorkDoesNotClearAFailureThatOccurredDuringIt() throws Exception {
+        tier.close();
+        AtomicBoolean roundStarted = new AtomicBoolean();
+        CompletableFuture<Void> roundEnded = new CompletableFuture<>();
+        // A round asks for the node's role, and then reads the settings to connect. Let a query fail at that moment.
+        Tables failing = observed(Tables.class, tables, method -> {
+            if (method.equals("get") && roundStarted.getAndSet(false)) {
+                tier.failed(new SQLException("a query failed"));
+            }
+        });
+        Cluster real = cluster.node(0).cluster;
+        Cluster node = (Cluster) Proxy.newProxyInstance(
+                Cluster.class.getClassLoader(), new Class<?>[] {Cluster.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("status")) {
+                        roundStarted.set(true);
+                    }
+                    return method.getName().equals("tables") ? failing : method.invoke(real, arguments);
+                });
+        Timers timers = observed(Timers.class, cluster, method -> {
+            if (method.equals("after")) {
+                roundEnded.complete(null);
+            }
+        });
+        tier = new PostgresArchiveStorage(store, node, timers, new SimpleMeterRegistry());
+        enable();
+        await(roundEnded);
+        assertTrue(String.valueOf(tier.problem()).contains("a query failed"), tier.problem());
+    }
+
+    /** Returns a proxy that reports the name of each method before it calls the target. */
+    private static <T> T observed(Class<T> type, T target, Consumer<String> observer) {
+        return type.cast(
+                Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+                    observer.accept(method.getName());
+                    return method.invoke(target, arguments);
+                }));
     }
 
     /** Puts the database back to an earlier operation, as a failover to a lagging replica does. */
