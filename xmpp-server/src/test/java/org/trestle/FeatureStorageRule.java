@@ -12,7 +12,7 @@ import java.util.Set;
 
 /**
  * Confines the replicated tables to the storage classes of each feature, so that a feature's data can move to another store without
- * changing its protocol code. A storage class is named {@code *Store} or, for imports, {@code *Transfer}, or is in one of the {@link #STORAGE_PACKAGES}. Further classes
+ * changing its protocol code. A storage class is named {@code *Store} or, for imports, {@code *ImportExport}, or is in one of the {@link #STORAGE_PACKAGES}. Further classes
  * are listed by name; the lists are meant to shrink.
  */
 public final class FeatureStorageRule {
@@ -59,6 +59,7 @@ public final class FeatureStorageRule {
 
     /** The classes that only describe writes, which another class commits. */
     private static final Set<String> BUILD_CHANGES = Set.of(
+            "ArchivedOfflineMessageSink",
             "jitsi.JsonMeetingData",
             "jitsi.avmoderation.AvModerationService",
             "jitsi.lobby.LobbyAdmissionRules",
@@ -85,7 +86,7 @@ public final class FeatureStorageRule {
                     public void check(JavaClass type, ConditionEvents events) {
                         String name = outermost(type).substring(FEATURES.length());
                         if (name.endsWith("Store")
-                                || name.endsWith("Transfer")
+                                || name.endsWith("ImportExport")
                                 || USE_TABLES.contains(name)
                                 || STORAGE_PACKAGES.stream().anyMatch(name::startsWith)) {
                             return;
