@@ -94,7 +94,7 @@ final class RoomImport {
                 affiliations.put(jid.bare().toString(), affiliation);
             }
         });
-        Room room = transfer.newRoom(imported.config(), imported.privacy(), affiliations);
+        Room room = transfer.newRoom(imported.config(), imported.privacy(), imported.archived(), affiliations);
         if (imported.subject().isEmpty()) {
             return room;
         }

@@ -1,5 +1,6 @@
 package org.trestle.node.migration;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,22 +10,34 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.cluster.sim.LocalTables;
 import org.trestle.node.migration.source.DamagedInputException;
 import org.trestle.node.migration.source.ImportSink;
 import org.trestle.node.migration.source.ImportSource;
 import org.trestle.node.migration.source.ImportXmlElements;
+import org.trestle.node.migration.source.ImportedRoom;
 import org.trestle.node.migration.source.InputFiles;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Terminal;
+import org.trestle.xmpp.feature.muc.maintenance.PersistentRoomImporter;
+import org.trestle.xmpp.feature.roster.RosterImportExport;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.xml.Element;
 
 /** The readers of other servers' files, with files as people really save them and with damaged ones. */
 final class ImportFormatsTest {
@@ -61,6 +74,9 @@ final class ImportFormatsTest {
 
     private final Map<String, byte[]> files = new TreeMap<>();
 
+    /** The last argument of each call that the sink has received in the latest read. */
+    private final List<Object> records = new ArrayList<>();
+
     private void put(String name, String text) {
         files.put(name, text.getBytes(StandardCharsets.UTF_8));
     }
@@ -87,11 +103,13 @@ final class ImportFormatsTest {
     /** Returns the calls that the sink receives. */
     private List<String> read(String name) throws IOException, ConsoleException {
         List<String> calls = new ArrayList<>();
+        records.clear();
         ImportSink sink = (ImportSink) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {ImportSink.class}, (proxy, method, arguments) -> {
                     if (method.isDefault()) {
                         return java.lang.reflect.InvocationHandler.invokeDefault(proxy, method, arguments);
                     }
+                    records.add(arguments[arguments.length - 1]);
                     calls.add(method.getName() + " " + Arrays.toString(arguments));
                     return null;
                 });
@@ -115,7 +133,10 @@ final class ImportFormatsTest {
 
     private void assertAllFormatsAreRead() throws Exception {
         for (String name : List.of("export.xml", "dump.txt", "prosody", "sql")) {
-            assertEquals(EXPECTED, read(name), name);
+            List<String> calls = read(name).stream()
+                    .map(call -> call.replace(" keep-groups='true'", ""))
+                    .toList();
+            assertEquals(EXPECTED, calls, name);
         }
     }
 
@@ -129,6 +150,88 @@ final class ImportFormatsTest {
     void aByteOrderMarkAndWindowsLineEndingsChangeNothing() throws Exception {
         putAllFormats(text -> "\uFEFF" + text.replace("\n", "\r\n") + "\r\n");
         assertAllFormatsAreRead();
+    }
+
+    /** A large import commits in the order of reading, and a vCard without a photo removes the avatar. */
+    @Test
+    void pepDataFollowsTheVCardAndThePrivateXml() throws Exception {
+        putAllFormats(text -> text);
+        put("export.xml", XML.replace("</user>", """
+                <pubsub xmlns='http://jabber.org/protocol/pubsub#owner'><configure node='n'/></pubsub>
+                <pubsub xmlns='http://jabber.org/protocol/pubsub'><items node='n'><item id='i'><x/></item></items></pubsub>
+                <query xmlns='jabber:iq:private'><x xmlns='p'/></query><vCard xmlns='vcard-temp'/></user>"""));
+        put("dump.txt", DUMP + """
+                {pubsub_node,{{<<"alice">>,<<"example.com">>,<<>>},<<"n">>},1,[],<<"pep">>,[],[]}.
+                {pubsub_item,{<<"i">>,1},1,unknown,unknown,[{xmlel,<<"x">>,[],[]}]}.
+                {private_storage,{<<"alice">>,<<"example.com">>,<<"p">>},{xmlel,<<"x">>,[],[]}}.
+                {vcard,{<<"alice">>,<<"example.com">>},{xmlel,<<"vCard">>,[],[]}}.
+                """);
+        put("prosody/example%2ecom/pep/alice.dat", "return { n = {} };");
+        put("prosody/example%2ecom/pep_n/alice.list", "item({ name = 'x'; key = 'i' });");
+        put("prosody/example%2ecom/private/alice.dat", "return { x = { name = 'x' } };");
+        put("prosody/example%2ecom/vcard/alice.dat", "return { name = 'vCard' };");
+        put("sql/pubsub_node.json", "{\"host\":\"alice@example.com\",\"node\":\"n\",\"nodeid\":1}");
+        put("sql/pubsub_item.json", "{\"nodeid\":1,\"itemid\":\"i\",\"payload\":\"<x/>\"}");
+        put("sql/private_storage.json", "{\"username\":\"alice\",\"data\":\"<x/>\"}");
+        put("sql/vcard.json", "{\"username\":\"alice\",\"vcard\":\"<vCard/>\"}");
+        assertAll(Stream.of("export.xml", "dump.txt", "prosody", "sql").map(name -> () -> {
+            List<String> methods = read(name).stream()
+                    .map(call -> call.substring(0, call.indexOf(' ')))
+                    .toList();
+            assertEquals(Set.of("account", "contact", "vCard", "privateXml"), Set.copyOf(methods.subList(0, 4)), name);
+            assertEquals(List.of("pepNode", "pepItem"), methods.subList(4, methods.size()), name);
+        }));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRoomKeepsItsArchiveSetting(boolean archived) throws Exception {
+        put("dump.txt", DUMP + "{muc_room,{<<\"team\">>,<<\"muc.example.com\">>},[{mam," + archived + "}]}.");
+        put(
+                "prosody/muc%2eexample%2ecom/config/team.dat",
+                "return { _data = { persistent = true; archiving = " + archived + " } };");
+        PersistentRoomImporter importer = new PersistentRoomImporter(new LocalTables(), new SecureRandom());
+        for (String name : List.of("dump.txt", "prosody")) {
+            read(name);
+            ImportedRoom room = received(ImportedRoom.class).get(0);
+            assertEquals(
+                    archived,
+                    importer.newRoom(room.config(), room.privacy(), room.archived(), Map.of())
+                            .archived(),
+                    name);
+        }
+    }
+
+    @Test
+    void aDestroyedProsodyRoomIsSkipped() throws Exception {
+        String file = "prosody/muc%2eexample%2ecom/config/team.dat";
+        put(file, "return { _data = { persistent = true; destroyed = true; hidden = true; locked = 1 } };");
+        assertEquals(List.of("skipped [" + file + ", line 1, the room was destroyed]"), read("prosody"));
+    }
+
+    @Test
+    void aChangedSqlContactKeepsItsGroups() throws Exception {
+        BareJid alice = BareJid.of("alice@example.com");
+        RosterImportExport rosters = new RosterImportExport(new LocalTables());
+        putAllFormats(text -> text);
+        put("sql/rostergroups.json", "{\"username\":\"alice\",\"jid\":\"bob@example.com\",\"grp\":\"Team\"}");
+        read("sql");
+        List<Element> first = received(Element.class);
+        rosters.merge(alice, first).toCompletableFuture().get(30, TimeUnit.SECONDS);
+
+        putAllFormats(text -> text.replace("Bób", "Robert"));
+        read("sql");
+        List<Element> changed = received(Element.class).stream()
+                .filter(item -> !first.contains(item))
+                .toList();
+        rosters.merge(alice, changed).toCompletableFuture().get(30, TimeUnit.SECONDS);
+        Element bob = rosters.items(alice).get(0);
+        assertEquals("Robert", bob.attribute("name"));
+        assertEquals(List.of("Team"), bob.children().stream().map(Element::text).toList());
+    }
+
+    private <T> List<T> received(Class<T> type) {
+        return records.stream().filter(type::isInstance).map(type::cast).toList();
     }
 
     @Test

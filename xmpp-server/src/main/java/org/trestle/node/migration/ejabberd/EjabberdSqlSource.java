@@ -16,8 +16,10 @@ import org.trestle.node.migration.source.InputFiles;
 import org.trestle.node.migration.source.LuaOrErlangValue;
 import org.trestle.node.migration.source.ScramCredentials;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.feature.roster.RosterImportExport;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.xml.Attribute;
 import org.trestle.xmpp.xml.Element;
 
 /** Reads the tables of ejabberd's SQL database from a directory of JSON files. */
@@ -134,10 +136,14 @@ public final class EjabberdSqlSource implements ImportSource {
                 SUBSCRIPTIONS.getOrDefault(row.get("subscription").text(), "none"),
                 ask.is("O") || ask.is("B"),
                 List.of());
+        // The groups are in another table. A repeated import skips that table's unchanged rows, so a changed contact
+        // must keep the groups that it has.
+        List<Attribute> attributes = new ArrayList<>(item.attributes());
+        attributes.add(new Attribute(RosterImportExport.KEEP_GROUPS_ATTRIBUTE, "true"));
         EjabberdTerms.contact(
                 sink,
                 account(row),
-                item,
+                new Element(item.namespace(), item.name(), attributes, item.content()),
                 ask.is("I") || ask.is("B"),
                 row.get("askmessage").textOr(""));
     }

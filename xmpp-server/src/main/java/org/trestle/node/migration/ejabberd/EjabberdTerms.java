@@ -162,6 +162,7 @@ final class EjabberdTerms {
                 address,
                 config,
                 privacy,
+                options.get("mam").flagOr(false),
                 affiliations,
                 Map.of(),
                 subject.items().isEmpty()

@@ -48,6 +48,7 @@ public final class MnesiaDumpSource implements ImportSource {
     private final InputFiles files;
     private final String name;
     private final EjabberdPepNodes nodes = new EjabberdPepNodes();
+    private boolean hasPepItems;
 
     public MnesiaDumpSource(InputFiles files, String name) {
         this.files = files;
@@ -117,7 +118,6 @@ public final class MnesiaDumpSource implements ImportSource {
 
     @Override
     public void readData(ImportSink sink) throws IOException, ConsoleException {
-        nodes.sendTo(sink);
         Set<String> reported = new HashSet<>(HANDLED);
         read(sink, (table, record) -> {
             switch (table) {
@@ -125,12 +125,7 @@ public final class MnesiaDumpSource implements ImportSource {
                 case "vcard" -> sink.vCard(owner(record), EjabberdTerms.element(record.get(2), "vcard-temp"));
                 case "private_storage" -> sink.privateXml(owner(record), EjabberdTerms.element(record.get(2), ""));
                 case "privacy" -> privacyLists(sink, record);
-                case "pubsub_item" ->
-                    nodes.item(
-                            sink,
-                            record.get(2).text(),
-                            record.get(1).get(0).text(),
-                            EjabberdTerms.element(record.get(5).get(0), ""));
+                case "pubsub_item" -> hasPepItems = true;
                 case "offline_msg" ->
                     sink.offlineMessage(
                             owner(record),
@@ -149,6 +144,26 @@ public final class MnesiaDumpSource implements ImportSource {
                         sink.skipped("the table " + table, "this kind of data is not imported");
                     }
                 }
+            }
+        });
+        nodes.sendTo(sink);
+        if (hasPepItems) {
+            readPepItems(sink);
+        }
+    }
+
+    /**
+     * Reads the PEP items in a pass of their own. They must follow the vCards and the private XML (see
+     * {@link ImportSink#pepNode}), but a dump has its tables in no particular order.
+     */
+    private void readPepItems(ImportSink sink) throws IOException, ConsoleException {
+        read(sink, (table, record) -> {
+            if (table.equals("pubsub_item")) {
+                nodes.item(
+                        sink,
+                        record.get(2).text(),
+                        record.get(1).get(0).text(),
+                        EjabberdTerms.element(record.get(5).get(0), ""));
             }
         });
     }

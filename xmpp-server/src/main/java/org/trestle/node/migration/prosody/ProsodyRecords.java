@@ -181,6 +181,10 @@ final class ProsodyRecords {
      */
     void room(BareJid address, LuaOrErlangValue room) throws ConsoleException {
         LuaOrErlangValue data = room.get("_data");
+        // Prosody replaces a destroyed room with a persistent tombstone, which reserves the address for some time.
+        if (data.get("destroyed").flagOr(false)) {
+            throw new IllegalArgumentException("the room was destroyed");
+        }
         if (!data.get("persistent").flagOr(false)) {
             throw new IllegalArgumentException("the room is temporary");
         }
@@ -222,6 +226,7 @@ final class ProsodyRecords {
                 address,
                 config,
                 new RoomPrivacySettings("anyone", roles, List.of()),
+                data.get("archiving").flagOr(true),
                 affiliations,
                 nicknames,
                 data.get("subject").textOr(""),

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -93,13 +94,16 @@ public final class ProsodySource implements ImportSource {
     }
 
     /**
-     * Passes the data of all stores to the sink. The stores are read in order of name, so the PEP nodes in the
-     * {@code pep} store are passed before their items.
+     * Passes the data of all stores to the sink. The PEP nodes and then their items come last, as
+     * {@link ImportSink#pepNode} requires.
      */
     @Override
     public void readData(ImportSink sink) throws IOException, ConsoleException {
         ProsodyRecords records = new ProsodyRecords(sink);
-        for (StoreDirectory store : stores) {
+        List<StoreDirectory> ordered = new ArrayList<>(stores);
+        ordered.sort(Comparator.comparing((StoreDirectory store) -> store.name().startsWith(PEP_ITEMS_PREFIX))
+                .thenComparing(store -> store.name().equals("pep")));
+        for (StoreDirectory store : ordered) {
             RecordHandler handler = handler(records, store.name());
             if (handler != null) {
                 read(store, sink, handler);

@@ -44,7 +44,11 @@ public interface ImportSink {
 
     void privateXml(BareJid account, Element element) throws ConsoleException;
 
-    /** Receives a PEP node. It must be called before the node's items are passed. */
+    /**
+     * Receives a PEP node. It must be called before the node's items are passed, and after the account's vCard and
+     * private XML. These two are converted to PEP nodes, so they would otherwise overwrite the avatar, the vCard4 and
+     * the bookmarks.
+     */
     void pepNode(BareJid account, ImportedPepNode node) throws ConsoleException;
 
     void pepItem(BareJid account, String node, String id, Element payload) throws ConsoleException;

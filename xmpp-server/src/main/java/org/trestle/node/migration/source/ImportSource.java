@@ -14,7 +14,7 @@ public interface ImportSource {
 
     /**
      * Performs the second pass over the input, which sends the data of the accounts and rooms, such as rosters and
-     * archives, to the sink.
+     * archives, to the sink. A source may need a further pass to send the PEP data last.
      */
     void readData(ImportSink sink) throws IOException, ConsoleException;
 }

@@ -10,6 +10,7 @@ import org.trestle.xmpp.xml.Element;
 /**
  * A persistent room of another server.
  *
+ * @param archived whether the room archives new messages (XEP-0313)
  * @param affiliations the names of the affiliations (XEP-0045 5.2), by bare JID or domain
  * @param nicknames the reserved nicknames, by bare JID
  * @param subject empty if the room has none
@@ -19,6 +20,7 @@ public record ImportedRoom(
         BareJid address,
         RoomConfig config,
         RoomPrivacySettings privacy,
+        boolean archived,
         Map<String, String> affiliations,
         Map<String, String> nicknames,
         String subject,

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.node.migration.source.DamagedInputException;
@@ -42,6 +43,12 @@ public final class Xep0227Source implements ImportSource {
     private final InputFiles files;
     private final List<String> names;
 
+    /**
+     * Whether some user's vCard or private XML follows that user's PEP data. The PEP data is then read in a pass of its
+     * own, because it must come last; see {@link ImportSink#pepNode}.
+     */
+    private boolean pepNeedsOwnPass;
+
     public Xep0227Source(InputFiles files, List<String> names) {
         this.files = files;
         this.names = List.copyOf(names);
@@ -62,18 +69,29 @@ public final class Xep0227Source implements ImportSource {
 
     @Override
     public void readData(ImportSink sink) throws IOException, ConsoleException {
-        Pass pass =
-                new Pass((file, account) -> new Xep0227UserReader(file, account, sink).read(), (what, reason) -> {});
+        if (pepNeedsOwnPass) {
+            readData(sink, tag -> !Xep0227UserReader.isPep(tag));
+            readData(sink, Xep0227UserReader::isPep);
+        } else {
+            readData(sink, tag -> true);
+        }
+    }
+
+    private void readData(ImportSink sink, Predicate<Element> selected) throws IOException, ConsoleException {
+        Pass pass = new Pass(
+                (file, account) -> new Xep0227UserReader(file, account, sink).read(selected), (what, reason) -> {});
         for (String name : names) {
             pass.file(name, null, 0);
         }
     }
 
-    private static void readCredentials(XmlFile file, BareJid account, ImportSink sink)
-            throws IOException, ConsoleException {
+    private void readCredentials(XmlFile file, BareJid account, ImportSink sink) throws IOException, ConsoleException {
         String password = file.tag().attribute("password");
         List<ScramKey> keys = new ArrayList<>();
+        boolean hasPep = false;
         for (int user = file.depth(); file.nextChild(user); ) {
+            hasPep |= Xep0227UserReader.isPep(file.tag());
+            pepNeedsOwnPass |= hasPep && Xep0227UserReader.isConvertedToPep(file.tag());
             if (file.tag().is("scram-credentials", SCRAM)) {
                 Element credentials = file.element();
                 sink.attempt(() -> "the password of " + account, () -> keys.add(key(credentials)));

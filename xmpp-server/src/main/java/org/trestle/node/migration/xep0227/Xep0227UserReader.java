@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.trestle.node.migration.source.ImportSink;
 import org.trestle.node.migration.source.ImportXmlElements;
 import org.trestle.node.migration.source.ImportedPepNode;
@@ -37,9 +38,21 @@ final class Xep0227UserReader {
         this.sink = sink;
     }
 
-    void read() throws IOException, ConsoleException {
+    static boolean isPep(Element tag) {
+        return tag.is("pubsub", PUBSUB) || tag.is("pubsub", PUBSUB_OWNER);
+    }
+
+    static boolean isConvertedToPep(Element tag) {
+        return tag.is("vCard", "vcard-temp") || tag.is("query", "jabber:iq:private");
+    }
+
+    /** Reads those children of the user's element whose start tags are selected. */
+    void read(Predicate<Element> selected) throws IOException, ConsoleException {
         for (int user = file.depth(); file.nextChild(user); ) {
             Element tag = file.tag();
+            if (!selected.test(tag)) {
+                continue;
+            }
             switch (tag.namespace() + " " + tag.name()) {
                 case Xep0227Source.SCRAM + " scram-credentials" -> {}
                 case ImportXmlElements.ROSTER + " query" -> children(item -> sink.contact(account, item));

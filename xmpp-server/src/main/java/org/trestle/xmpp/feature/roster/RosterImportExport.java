@@ -22,6 +22,9 @@ import org.trestle.xmpp.xml.Namespaces;
 
 /** Reads and writes rosters with their subscription states, for an import or export. No contact is notified. Thread-safe. */
 public final class RosterImportExport {
+    /** An attribute that marks an {@code item} whose groups are imported separately, so the contact keeps its groups. */
+    public static final String KEEP_GROUPS_ATTRIBUTE = "keep-groups";
+
     private static final RosterLimits LIMITS = RosterLimits.DEFAULT;
 
     private final RosterStore rosters;
@@ -129,7 +132,8 @@ public final class RosterImportExport {
 
     private static Contact withItem(Contact before, Element item) {
         String subscription = item.attribute("subscription");
-        Set<String> groups = new LinkedHashSet<>(subscription == null ? before.groups() : List.of());
+        boolean keepsGroups = subscription == null || item.attribute(KEEP_GROUPS_ATTRIBUTE) != null;
+        Set<String> groups = new LinkedHashSet<>(keepsGroups ? before.groups() : List.of());
         item.children().stream()
                 .filter(child -> child.name().equals("group") && !child.text().isEmpty())
                 .forEach(group -> groups.add(group.text()));

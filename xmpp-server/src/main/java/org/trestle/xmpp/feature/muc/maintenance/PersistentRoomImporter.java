@@ -51,7 +51,8 @@ public final class PersistentRoomImporter {
      *
      * @throws IllegalArgumentException if the room exceeds a limit or has an unknown setting
      */
-    public Room newRoom(RoomConfig config, RoomPrivacySettings privacy, Map<String, Affiliation> affiliations) {
+    public Room newRoom(
+            RoomConfig config, RoomPrivacySettings privacy, boolean archived, Map<String, Affiliation> affiliations) {
         if (Stream.of(config.name(), config.description(), config.language(), config.password())
                 .anyMatch(text -> text.length() > MAX_TEXT_CHARS || !XmlWriter.isLegal(text))) {
             throw new IllegalArgumentException(
@@ -66,7 +67,7 @@ public final class PersistentRoomImporter {
         byte[] salt = new byte[SALT_BYTES];
         random.nextBytes(salt);
         return new Room(config, privacy, affiliations, false, HexFormat.of().formatHex(salt), null, Change.ABSENT)
-                .withArchive(true);
+                .withArchive(archived);
     }
 
     /** Stores a room unless its address is in use. The room counts against the memory quota of its first owner. */
