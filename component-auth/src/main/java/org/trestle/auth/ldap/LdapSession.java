@@ -17,12 +17,13 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
@@ -186,13 +187,20 @@ public final class LdapSession {
         return users;
     }
 
-    /** Returns the members of the groups that become shared rosters, by group name. Only the given users are included. */
-    public Map<String, Set<String>> rosterGroups(Collection<LdapUser> users) throws LdapFailure {
-        Map<String, Set<String>> groups = new TreeMap<>();
-        Filter filter = layout.rosterGroups();
-        if (filter == null) {
-            return groups;
-        }
+    /** A group that becomes a shared roster. Several groups may have the same name. */
+    public record RosterGroup(String dn, String name) {}
+
+    /**
+     * Reads the members of the roster groups that {@code read} lacks, and adds them to it. Groups that no longer exist
+     * are removed from it. At least one group is read, and further ones until {@code timeIsUp} returns true.
+     *
+     * @param users the users who count as members
+     * @param read the login names of the members, by group
+     * @return the number of groups that remain to be read
+     */
+    public int readRosterGroups(
+            Collection<LdapUser> users, Map<RosterGroup, Set<String>> read, BooleanSupplier timeIsUp)
+            throws LdapFailure {
         Map<String, List<String>> namesByKey = new HashMap<>();
         for (LdapUser user : users) {
             namesByKey
@@ -200,16 +208,34 @@ public final class LdapSession {
                     .add(user.name());
             namesByKey.put(user.name(), List.of(user.name()));
         }
-        List<SearchResultEntry> entries = new ArrayList<>();
-        requireComplete(search(LdapLoginStep.GROUP, layout.groupBase(), filter, entries::add, "cn"));
-        for (SearchResultEntry entry : entries) {
-            String name = LdapSchema.text(entry, "cn");
-            if (!name.isEmpty()) {
-                Set<String> names = groups.computeIfAbsent(name, first -> new TreeSet<>());
-                members(entry.getDN(), layout.allUsers())
+        Set<RosterGroup> groups = rosterGroups();
+        read.keySet().retainAll(groups);
+        for (RosterGroup group : groups) {
+            if (!read.containsKey(group)) {
+                Set<String> names = new HashSet<>();
+                members(group.dn(), layout.allUsers())
                         .forEach(key -> names.addAll(namesByKey.getOrDefault(key, List.of())));
+                read.put(group, names);
+                if (timeIsUp.getAsBoolean()) {
+                    break;
+                }
             }
         }
+        return groups.size() - read.size();
+    }
+
+    private Set<RosterGroup> rosterGroups() throws LdapFailure {
+        Set<RosterGroup> groups = new LinkedHashSet<>();
+        Filter filter = layout.rosterGroups();
+        if (filter != null) {
+            requireComplete(search(
+                    LdapLoginStep.GROUP,
+                    layout.groupBase(),
+                    filter,
+                    entry -> groups.add(new RosterGroup(entry.getDN(), LdapSchema.text(entry, "cn"))),
+                    "cn"));
+        }
+        groups.removeIf(group -> group.name().isEmpty());
         return groups;
     }
 

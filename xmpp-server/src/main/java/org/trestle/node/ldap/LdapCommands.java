@@ -293,7 +293,7 @@ public final class LdapCommands implements Subsystem {
                 + ", suspended: " + report.suspended() + ", replaced: " + report.replaced()
                 + (report.remaining() == 0
                         ? ""
-                        : "; " + report.remaining() + " rosters and vCards follow in the background");
+                        : "; " + report.remaining() + " groups, rosters and vCards follow in the background");
         if (!report.problems().isEmpty()) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT, String.join("; ", report.problems()) + " (" + summary + ")");

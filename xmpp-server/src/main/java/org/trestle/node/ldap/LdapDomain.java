@@ -26,14 +26,20 @@ import org.trestle.node.shell.ConsoleException;
 /** Checks the logins of one domain against its directory, and synchronizes the domain's accounts. Thread-safe; blocks. */
 final class LdapDomain {
     /**
-     * The time that one synchronization may spend on rosters and vCards. It is limited so that this work does not delay
-     * the next check for disabled users.
+     * The time that one synchronization may spend on groups, rosters and vCards. It is limited so that this work does
+     * not delay the next check for disabled users.
      */
-    private static final Duration COPY_TIME_LIMIT = Duration.ofSeconds(15);
+    private static final Duration COPY_TIME_LIMIT = Duration.ofSeconds(10);
+
+    /**
+     * The time that each of the three steps gets even if the earlier steps have used up {@link #COPY_TIME_LIMIT}, so that
+     * all of them make progress in every synchronization.
+     */
+    private static final Duration MIN_STEP_TIME = Duration.ofSeconds(5);
 
     private static final int MAX_LOGIN_ATTEMPTS = 3;
 
-    /** The result of a synchronization. {@code remaining} counts the rosters and vCards that are left for later runs. */
+    /** The result of a synchronization. {@code remaining} counts the groups, rosters and vCards left for later runs. */
     record SyncReport(
             int users,
             int created,
@@ -49,6 +55,7 @@ final class LdapDomain {
     private final String domain;
     private final ExternalAccountStore links;
     private final LdapAccountWriter writer;
+    private final RosterGroupReader groupReader;
     private final SharedRosterSync rosters;
     private final ProfileSync profiles;
     private final Object syncLock = new Object();
@@ -61,6 +68,7 @@ final class LdapDomain {
         this.domain = settings.domain();
         this.links = new ExternalAccountStore(cluster.tables());
         this.writer = new LdapAccountWriter(cluster, accounts, domain);
+        this.groupReader = new RosterGroupReader(timers);
         this.rosters = new SharedRosterSync(cluster.tables(), domain);
         this.profiles = new ProfileSync(cluster.tables(), vcards, domain);
     }
@@ -181,30 +189,39 @@ final class LdapDomain {
     }
 
     private int copyRostersAndProfiles(SyncPlan plan, List<String> problems) throws LdapFailure, ConsoleException {
-        long deadline = timers.nanos() + COPY_TIME_LIMIT.toNanos();
-        BooleanSupplier timeIsUp = () -> timers.nanos() - deadline > 0;
+        long start = timers.nanos();
         Map<String, ExternalAccountStore.AccountState> linked = links.linked(domain);
         List<LdapUser> users = plan.active.stream()
                 .filter(user -> linked.containsKey(user.name()))
                 .toList();
         int remaining = 0;
         if (plan.isReliable()) {
+            Map<String, String> displayNames =
+                    users.stream().collect(Collectors.toMap(LdapUser::name, LdapUser::displayName));
             boolean wanted = client.settings().get(LdapOption.ROSTER_GROUPS) != null;
-            Map<String, Set<String>> groups =
-                    wanted ? client.call(LdapLoginStep.Trace.NONE, session -> session.rosterGroups(users)) : Map.of();
-            if (wanted && groups.values().stream().allMatch(Set::isEmpty)) {
+            if (wanted) {
+                remaining += client.call(
+                        LdapLoginStep.Trace.NONE, session -> groupReader.read(session, users, stepTimeLimit(start)));
+            }
+            Map<String, Set<String>> groups = wanted ? groupReader.members(displayNames.keySet()) : Map.of();
+            if (groups != null && wanted && groups.values().stream().allMatch(Set::isEmpty)) {
                 problems.add(
                         "--roster-groups matches no group with members, so the shared rosters are left as they are; correct the filter, or set it to none to remove them");
-            } else {
-                Map<String, String> displayNames =
-                        users.stream().collect(Collectors.toMap(LdapUser::name, LdapUser::displayName));
-                remaining += rosters.run(linked.keySet(), displayNames, groups, timeIsUp, problems);
+            } else if (groups != null) {
+                remaining += rosters.run(linked.keySet(), displayNames, groups, stepTimeLimit(start), problems);
             }
         }
         if (client.settings().copiesVCards()) {
-            remaining +=
-                    client.call(LdapLoginStep.Trace.NONE, session -> profiles.run(session, users, timeIsUp, problems));
+            remaining += client.call(
+                    LdapLoginStep.Trace.NONE, session -> profiles.run(session, users, stepTimeLimit(start), problems));
         }
         return remaining;
+    }
+
+    /** Returns a condition that becomes true when a step that begins now has used up its time. */
+    private BooleanSupplier stepTimeLimit(long copyStartNanos) {
+        long stepStartNanos = timers.nanos();
+        return () -> timers.nanos() - copyStartNanos > COPY_TIME_LIMIT.toNanos()
+                && timers.nanos() - stepStartNanos > MIN_STEP_TIME.toNanos();
     }
 }

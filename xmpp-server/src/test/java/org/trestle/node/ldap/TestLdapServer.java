@@ -14,6 +14,7 @@ import com.unboundid.ldap.sdk.SearchRequest;
 import com.unboundid.ldif.LDIFException;
 import java.net.InetAddress;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.trestle.auth.ldap.LdapOption;
 import org.trestle.auth.ldap.LdapSettings;
@@ -35,6 +36,9 @@ public final class TestLdapServer implements AutoCloseable {
     /** Whether binds fail with {@code unavailable}. */
     public volatile boolean unavailable;
 
+    /** The number of requests for the members of a group. */
+    public final AtomicInteger groupReads = new AtomicInteger();
+
     public TestLdapServer() {
         try {
             InMemoryDirectoryServerConfig config = new InMemoryDirectoryServerConfig(BASE);
@@ -53,6 +57,9 @@ public final class TestLdapServer implements AutoCloseable {
 
                 @Override
                 public void processSearchRequest(InMemoryInterceptedSearchRequest intercepted) throws LDAPException {
+                    if (intercepted.getRequest().getAttributeList().contains("memberUid")) {
+                        groupReads.incrementAndGet();
+                    }
                     intercepted.setRequest(rewrite(intercepted.getRequest().duplicate()));
                 }
             });

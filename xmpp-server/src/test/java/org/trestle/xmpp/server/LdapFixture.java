@@ -7,6 +7,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -28,6 +30,7 @@ import org.trestle.auth.keys.Hmac;
 import org.trestle.auth.sasl.AccountSaslMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.cluster.time.Timers;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.ldap.LdapCommands;
 import org.trestle.node.ldap.LdapService;
@@ -44,6 +47,9 @@ abstract class LdapFixture extends RealServers {
 
     /** The vCard properties that were written, as text, in order. */
     final List<String> vcards = new CopyOnWriteArrayList<>();
+
+    /** The time by which each request for a group's members advances the clock of the LDAP service. */
+    volatile Duration groupReadTime = Duration.ZERO;
 
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 10);
     private final List<Wire> wires = new ArrayList<>();
@@ -65,7 +71,7 @@ abstract class LdapFixture extends RealServers {
                 node,
                 accounts,
                 (account, vcard) -> CompletableFuture.completedFuture(vcards.add(account.local() + " " + vcard)),
-                cluster.timers,
+                serviceTimers(),
                 node.registry);
         return new AccountSaslMechanisms(
                 new AccountSaslMechanisms.Keys(
@@ -76,6 +82,25 @@ abstract class LdapFixture extends RealServers {
                 ClientCertificates.NONE,
                 LoginRateLimiter.standard(),
                 new SecureRandom());
+    }
+
+    private Timers serviceTimers() {
+        return new Timers() {
+            @Override
+            public long nanos() {
+                return cluster.timers.nanos() + ldap.groupReads.get() * groupReadTime.toNanos();
+            }
+
+            @Override
+            public Instant now() {
+                return cluster.timers.now();
+            }
+
+            @Override
+            public Timer after(Duration delay, Runnable task) {
+                return cluster.timers.after(delay, task);
+            }
+        };
     }
 
     @BeforeEach

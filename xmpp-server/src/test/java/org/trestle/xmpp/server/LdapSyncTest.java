@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -161,6 +162,35 @@ final class LdapSyncTest extends LdapFixture {
         assertContains(left, "subscription='none'><group>Lunch</group></item>");
         assertFalse(left.contains("bob@"), left);
         assertFalse(roster(session("carol")).contains("alice@"));
+    }
+
+    @Test
+    void slowGroupsAreReadOverSeveralRunsAndDelayNothingElse() throws Exception {
+        SIX.forEach(ldap::addUser);
+        for (int i = 0; i < 9; i++) {
+            ldap.add("Team" + i, "objectClass: posixGroup", "memberUid: alice", "memberUid: bob", "memberUid: carol");
+        }
+        groupReadTime = Duration.ofSeconds(4);
+        configure("--roster-groups (objectClass=posixGroup)");
+        Wire carol = session("carol");
+        assertContains(sync(""), "SUCCESS", "6 groups, rosters and vCards follow");
+        assertEquals(3, ldap.groupReads.get());
+        assertEquals(SIX.size(), vcards.size());
+
+        ldap.set("carol", "nsAccountLock", "TRUE");
+        ldap.delete("Team0");
+        ldap.delete("Team8");
+        assertContains(sync(""), "suspended: 1,", "2 groups, rosters and vCards follow");
+        carol.until("<policy-violation");
+
+        assertFalse(sync("").contains("follow"));
+        Wire alice = session("alice");
+        String complete = roster(alice);
+        assertContains(complete, "bob@trestle.test", "<group>Team1</group>", "<group>Team7</group>");
+        assertFalse(complete.contains("carol@") || complete.contains("Team0"), complete);
+
+        assertContains(sync(""), "4 groups, rosters and vCards follow");
+        assertEquals(complete, roster(alice), "an incomplete read removes no group");
     }
 
     @Test
