@@ -165,6 +165,27 @@ final class UploadReplicationTest {
     }
 
     @Test
+    void aDamagedCopyIsReplacedWhenANodeWithoutACopyDetectsIt() throws Exception {
+        String path = cluster.node(0).upload("a", null, CONTENT);
+        List<UploadCluster.Node> holders = cluster.holders();
+        UploadCluster.Node reader = cluster.nodes.stream()
+                .filter(node -> !holders.contains(node))
+                .findFirst()
+                .orElseThrow();
+        // Both copies are damaged during the download, because the reader may choose either holder.
+        cluster.nodes.forEach(node -> node.member.level = 1); // This suspends the repairs.
+        Path damaged = holders.get(0).files().get(0);
+        Path intact = holders.get(1).files().get(0);
+        Files.write(damaged, new byte[CONTENT.length]);
+        Files.write(intact, new byte[CONTENT.length]);
+        assertThrows(IOException.class, () -> reader.get(path));
+        Files.write(intact, CONTENT);
+        cluster.nodes.forEach(node -> node.member.level = Cluster.RESOURCE_LIMITS);
+        cluster.await("the copy is replaced", () -> Arrays.equals(CONTENT, Files.readAllBytes(damaged)));
+        assertServedEverywhere(path);
+    }
+
+    @Test
     void aFileWithoutAnyCopyRaisesAnAlarm() throws Exception {
         String path = cluster.node(0).upload("a", null, CONTENT);
         cluster.nodes.forEach(node -> node.member.level = 1); // This suspends the repairs.

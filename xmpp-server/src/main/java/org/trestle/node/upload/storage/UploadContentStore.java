@@ -11,6 +11,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,6 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadStore;
@@ -33,6 +36,7 @@ public final class UploadContentStore {
     static final int COPIES = 2;
 
     private static final Logger LOG = LoggerFactory.getLogger(UploadContentStore.class);
+    private static final String VERIFY = "upload-verify";
     private static final Pattern BLOB_NAME = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{32})-[0-9a-f]{8}");
 
     final Cluster cluster;
@@ -41,7 +45,7 @@ public final class UploadContentStore {
     final NodeBlobCopier peers;
     final S3BucketProvider bucket;
 
-    /** The IDs of the uploads whose content has failed its checksum on this node since the last repair. */
+    /** The IDs of the uploads whose content has failed its checksum on some node since the last repair. */
     final Set<String> suspects = ConcurrentHashMap.newKeySet();
 
     private final SecureRandom random = new SecureRandom();
@@ -66,6 +70,7 @@ public final class UploadContentStore {
         this.disk = disk;
         this.peers = peers;
         this.bucket = bucket;
+        cluster.rpc().register(VERIFY, this::onVerifyRequest);
     }
 
     public DiskBlobStore disk() {
@@ -179,14 +184,46 @@ public final class UploadContentStore {
     }
 
     /**
-     * Records that the content of an upload did not match its checksum when it was read. The next repair pass then
-     * verifies this node's copy of the file.
+     * Records that the content of an upload did not match its checksum when it was read. The content may have come from
+     * any holder, so each holder verifies its copy in its next repair pass. Further failures send no requests until a
+     * pass on this node has cleared the suspicion. Does not block.
      */
     public void suspect(UploadRecord upload) {
-        if (suspects.add(upload.id())) {
-            LOG.warn(
-                    "an upload of {} does not match its checksum; this node will verify and replace its copy",
-                    upload.account());
+        if (!suspects.add(upload.id())) {
+            return;
         }
+        LOG.warn(
+                "an upload of {} does not match its checksum; the nodes that hold a copy will verify it",
+                upload.account());
+        for (NodeId holder : holders(upload.id())) {
+            if (!holder.equals(cluster.self())) {
+                cluster.rpc().call(holder, VERIFY, upload.id().getBytes(UTF_8)).whenComplete((response, failure) -> {
+                    if (failure != null) {
+                        LOG.warn(
+                                "cannot ask node {} to verify its copy of an upload: {}",
+                                holder,
+                                FailureCauses.describe(failure));
+                    }
+                });
+            }
+        }
+    }
+
+    /** Handles another node's request to verify a copy. Only files that this node holds are recorded. */
+    private CompletionStage<byte[]> onVerifyRequest(byte[] request) {
+        String id = new String(request, UTF_8);
+        if (isHeldHere(id)) {
+            suspects.add(id);
+        }
+        return CompletableFuture.completedFuture(new byte[0]);
+    }
+
+    boolean isHeldHere(String uploadId) {
+        return holders(uploadId).contains(cluster.self());
+    }
+
+    private List<NodeId> holders(String uploadId) {
+        UploadRecord upload = store.get(uploadId);
+        return upload != null && upload.state() instanceof UploadRecord.Stored file ? file.holders() : List.of();
     }
 }

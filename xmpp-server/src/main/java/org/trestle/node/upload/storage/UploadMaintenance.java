@@ -182,15 +182,8 @@ public final class UploadMaintenance implements AutoCloseable {
                 }
             }
         }
-        contents.suspects.removeIf(id -> !isHeldHere(id));
+        contents.suspects.removeIf(id -> !contents.isHeldHere(id));
         health = new Health(underReplicated, failed, reason, contents.disk.freeBytes() >= policy.maxFileBytes());
-    }
-
-    private boolean isHeldHere(String id) {
-        UploadRecord upload = contents.store.get(id);
-        return upload != null
-                && upload.state() instanceof UploadRecord.Stored file
-                && file.holders().contains(cluster.self());
     }
 
     @Override
