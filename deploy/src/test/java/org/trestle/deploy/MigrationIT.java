@@ -15,13 +15,17 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Imports what Debian's Prosody and ejabberd really produce, in each format that the migration guides describe. */
 @Timeout(600)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class MigrationIT {
     private static final List<String> SQL_TABLES = List.of(
             "users",
@@ -179,6 +183,7 @@ final class MigrationIT {
     /** The node's heap is a fraction of the larger file's size. */
     @Test
     @Tag("extended")
+    @Order(Order.DEFAULT + 1) // It runs last, because the other tests would count the accounts that it leaves.
     void tenThousandAccountsWithAMillionMessages() throws Exception {
         for (int accounts : new int[] {1_000, 10_000}) {
             Path file = generate(accounts);
