@@ -41,7 +41,7 @@ public interface Credentials {
 
     /**
      * An account that may not log in, and the reason. Its SCRAM keys are included so that the password can still be
-     * verified: only a client that knows the password is told the reason.
+     * verified: the reason is sent only to a client that knows the password.
      */
     record BlockedAccount(ScramKeys keys, BlockReason reason) {}
 

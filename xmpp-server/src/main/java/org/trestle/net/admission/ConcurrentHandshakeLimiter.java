@@ -125,7 +125,7 @@ public final class ConcurrentHandshakeLimiter {
     }
 
     /**
-     * Registers a listener that is told the client of each login handshake. It runs on event loops and must not block.
+     * Registers a listener that receives the client of each login handshake. It runs on event loops and must not block.
      */
     public void observe(Consumer<ConnectionPeer> listener) {
         observer = listener;

@@ -76,7 +76,7 @@ public final class OutboundConnector {
     }
 
     /**
-     * Connects to the domain's authoritative server to verify a dialback key. The listener is told that the stream is
+     * Connects to the domain's authoritative server to verify a dialback key. The stream is reported to the listener as
      * established only if the key is valid.
      */
     static void verify(
