@@ -27,7 +27,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
@@ -158,6 +160,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
         private final Map<String, Function<byte[], CompletionStage<byte[]>>> handlers = new ConcurrentHashMap<>();
         private volatile boolean up;
         private volatile boolean isolated;
+        private long epoch;
 
         private Member(int index) {
             id = new NodeId("00000000000000a" + index);
@@ -198,11 +201,20 @@ public final class StoreCluster implements AutoCloseable, Timers {
                         case "level" -> state.level();
                         case "serving" -> up;
                         case "status" -> status();
+                        case "observe" -> observe((ClusterListener) arguments[0]);
                         default -> throw new UnsupportedOperationException(method.getName());
                     });
         }
 
+        private ListenerRegistration observe(ClusterListener listener) {
+            members.stream()
+                    .filter(member -> member.up)
+                    .forEach(member -> listener.nodeUp(member.id, "", member.epoch));
+            return () -> {};
+        }
+
         private void serve() {
+            epoch++;
             up = true;
             registry = new SimpleMeterRegistry();
             store = new ReplicatedStore(feed, cluster, StoreCluster.this, registry).start();
