@@ -25,6 +25,12 @@ public interface Cluster {
      */
     int RESOURCE_LIMITS = 5;
 
+    /**
+     * The first feature level (cluster protocol version) at which all members can verify their stored data against each
+     * other, and tell an account from an earlier account of the same name.
+     */
+    int LEVEL_VERIFIED_DATA = 6;
+
     NodeId self();
 
     Tables tables();
