@@ -30,6 +30,13 @@ public final class GeneratedPage {
         return this;
     }
 
+    /** Adds Markdown text, which must end with a newline. A row that follows starts a new table. */
+    public GeneratedPage text(String markdown) {
+        text.append('\n').append(markdown);
+        inTable = false;
+        return this;
+    }
+
     /** Adds a table row. The first row of a section is the table's heading. */
     public void row(String... cells) {
         text.append(inTable ? "|" : "\n|");

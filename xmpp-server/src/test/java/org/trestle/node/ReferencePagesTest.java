@@ -57,6 +57,11 @@ final class ReferencePagesTest {
     }
 
     @Test
+    void limits() throws IOException {
+        LimitsPage.generate().verify();
+    }
+
+    @Test
     void httpApi() throws IOException {
         GeneratedPage page = new GeneratedPage("http-api.md", "HTTP API", """
                 Every [command](commands.md) has a route below `/api/v2` that returns the result of the command's `--json` option. A node serves

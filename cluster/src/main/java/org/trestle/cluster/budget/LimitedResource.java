@@ -2,7 +2,7 @@ package org.trestle.cluster.budget;
 
 import java.util.Locale;
 
-/** Every resource that has a node-wide {@link ResourceBudget}. {@code docs/reference/limits.md} must list each of them. */
+/** Every resource that has a node-wide {@link ResourceBudget}. {@code docs/reference/limits.md} is generated from this list. */
 public enum LimitedResource {
     // Budgets for the replicated state and for rooms.
     STATE(Unit.BYTES, "the replicated state", "remove data that is not needed, or " + Remedy.MORE_HEAP),

@@ -26,6 +26,10 @@ public enum Priority {
      * refused.
      */
     public long shareOf(long limit) {
+        return percentOf(limit, percent);
+    }
+
+    static long percentOf(long limit, int percent) {
         return limit / 100 * percent + limit % 100 * percent / 100;
     }
 }

@@ -56,6 +56,11 @@ public final class ResourceBudget {
                 .register(registry);
     }
 
+    /** Returns a new division of this budget among principals. Keep it, and charge the budget through it. */
+    public BudgetShares perPrincipal() {
+        return new BudgetShares(this);
+    }
+
     /**
      * Charges the amount if the total stays within the fraction of the limit that this priority may use. Otherwise
      * records a refusal and returns false.

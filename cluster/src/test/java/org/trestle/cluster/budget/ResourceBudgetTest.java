@@ -6,12 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class ResourceBudgetTest {
@@ -48,16 +43,5 @@ final class ResourceBudgetTest {
         new ResourceBudget(LimitedResource.STATE, 50, registry).acquire(3);
         assertEquals(3, registry.get(ResourceBudget.USED_METER).gauge().value());
         assertEquals(50, registry.get(ResourceBudget.LIMIT_METER).gauge().value());
-    }
-
-    @Test
-    void theManualListsEveryBudget() throws IOException {
-        String page = Files.readString(Path.of("../docs/reference/limits.md"));
-        assertEquals(
-                List.of(),
-                Stream.of(LimitedResource.values())
-                        .map(LimitedResource::id)
-                        .filter(id -> !page.contains("`" + id + "`"))
-                        .toList());
     }
 }

@@ -1,10 +1,11 @@
 package org.trestle.auth.attempts;
 
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.KeyedRateLimiter;
+import org.trestle.cluster.budget.LimitedRate;
 
 /**
  * Rate-limits anonymous logins on one node. They require no password, yet each one is written to the log of every node.
@@ -12,14 +13,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AnonymousLoginLimiter {
     private static final String NODE_KEY = "";
-    /** Maximum number of tracked addresses. The oldest are evicted beyond it. */
-    private static final int MAX_TRACKED_ADDRESSES = 50_000;
-
-    private final Limits limits;
-    private final LongSupplier nanoTime;
-    private final LoginFailureCounter addresses;
-    private final LoginFailureCounter all;
-    private final LoginFailureCounter edges;
+    private final KeyedRateLimiter addresses;
+    private final KeyedRateLimiter all;
+    private final KeyedRateLimiter edges;
     private final LongAdder refusedAddresses = new LongAdder();
     private final LongAdder refusedByNodeLimit = new LongAdder();
 
@@ -31,20 +27,15 @@ public final class AnonymousLoginLimiter {
      */
     public record Limits(LoginFailureRateLimit perAddress, LoginFailureRateLimit perNode) {
         public static final Limits DEFAULT = new Limits(
-                new LoginFailureRateLimit(500, Duration.ofMillis(100)),
-                new LoginFailureRateLimit(5000, Duration.ofMillis(5)));
+                LoginFailureRateLimit.of(LimitedRate.ANONYMOUS_LOGINS_PER_NETWORK),
+                LoginFailureRateLimit.of(LimitedRate.ANONYMOUS_LOGINS));
     }
 
     /** Creates a limiter. {@code nanoTime} is a monotonic clock like {@link System#nanoTime}. */
     public AnonymousLoginLimiter(Limits limits, LongSupplier nanoTime) {
-        this.limits = limits;
-        this.nanoTime = nanoTime;
-        this.addresses = new LoginFailureCounter(limits.perAddress(), MAX_TRACKED_ADDRESSES);
-        this.edges = new LoginFailureCounter(
-                new LoginFailureRateLimit(
-                        limits.perNode().failures(), limits.perNode().recovery().multipliedBy(2)),
-                MAX_TRACKED_ADDRESSES);
-        this.all = new LoginFailureCounter(limits.perNode(), MAX_TRACKED_ADDRESSES);
+        this.addresses = new KeyedRateLimiter(limits.perAddress().rateLimit(), nanoTime);
+        this.edges = new KeyedRateLimiter(limits.perNode().rateLimit().times(0.5), nanoTime);
+        this.all = new KeyedRateLimiter(limits.perNode().rateLimit(), nanoTime);
     }
 
     /** Counts one login. Returns false and counts nothing if a limit is exceeded. */
@@ -58,22 +49,22 @@ public final class AnonymousLoginLimiter {
      * use only half of the node's burst size and rate.
      */
     public boolean tryAcquire(@Nullable InetAddress peer, @Nullable String edge) {
-        long now = nanoTime.getAsLong();
+
         String address = IpRateLimitKey.of(peer, edge);
-        if (!addresses.add(address, limits.perAddress().failures(), now)) {
+        if (!addresses.tryAcquire(address)) {
             refusedAddresses.increment();
             return false;
         }
-        if (edge != null && !edges.add(edge, Math.max(1, limits.perNode().failures() / 2), now)) {
-            addresses.remove(address, now);
+        if (edge != null && !edges.tryAcquire(edge)) {
+            addresses.refund(address, 1);
             refusedByNodeLimit.increment();
             return false;
         }
-        if (!all.add(NODE_KEY, limits.perNode().failures(), now)) {
+        if (!all.tryAcquire(NODE_KEY)) {
             if (edge != null) {
-                edges.remove(edge, now);
+                edges.refund(edge, 1);
             }
-            addresses.remove(address, now);
+            addresses.refund(address, 1);
             refusedByNodeLimit.increment();
             return false;
         }

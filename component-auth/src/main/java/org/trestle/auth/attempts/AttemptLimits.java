@@ -1,6 +1,6 @@
 package org.trestle.auth.attempts;
 
-import java.time.Duration;
+import org.trestle.cluster.budget.LimitedRate;
 
 /**
  * The rate limits for failed logins on one node.
@@ -11,7 +11,7 @@ import java.time.Duration;
  *     {@code perAccountAndAddress} to a single failure. The owner can thus still log in from an address that has no
  *     failures for this account
  * @param remembered the maximum number of entries in each of the three tables (addresses, accounts, and pairs of both),
- *     further limited to one entry per 32 KiB of heap; the oldest entries of a full table are evicted
+ *     further limited to one entry per 64 KiB of heap; a full table forgets the entries with the fewest failures
  */
 public record AttemptLimits(
         LoginFailureRateLimit perAddress,
@@ -20,9 +20,9 @@ public record AttemptLimits(
         int remembered) {
 
     public static final AttemptLimits DEFAULT = new AttemptLimits(
-            new LoginFailureRateLimit(50, Duration.ofSeconds(10)),
-            new LoginFailureRateLimit(10, Duration.ofMinutes(1)),
-            new LoginFailureRateLimit(100, Duration.ofMinutes(1)),
+            LoginFailureRateLimit.of(LimitedRate.FAILED_LOGINS_PER_NETWORK),
+            LoginFailureRateLimit.of(LimitedRate.FAILED_LOGINS_PER_PAIR),
+            LoginFailureRateLimit.of(LimitedRate.FAILED_LOGINS_PER_ACCOUNT),
             50_000);
 
     public AttemptLimits {

@@ -25,7 +25,7 @@ public final class IpRateLimitKey {
      * of the edge, so a compromised edge cannot exhaust the rate limits of other clients by falsely reporting their
      * addresses.
      */
-    static String of(@Nullable InetAddress address, @Nullable String edge) {
+    public static String of(@Nullable InetAddress address, @Nullable String edge) {
         String key = address == null ? "local" : of(address);
         return edge == null ? key : edge + "/" + key;
     }

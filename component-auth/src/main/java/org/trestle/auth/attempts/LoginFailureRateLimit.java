@@ -1,6 +1,8 @@
 package org.trestle.auth.attempts;
 
 import java.time.Duration;
+import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.cluster.budget.RateLimit;
 
 /**
  * A rate limit for failures, as a burst size and a recovery time.
@@ -16,5 +18,15 @@ public record LoginFailureRateLimit(int failures, Duration recovery) {
         if (recovery.isNegative() || recovery.isZero()) {
             throw new IllegalArgumentException("the recovery time must be positive, not " + recovery);
         }
+    }
+
+    /** Returns the declared default of a rate. */
+    static LoginFailureRateLimit of(LimitedRate rate) {
+        RateLimit limit = rate.limit();
+        return new LoginFailureRateLimit((int) limit.burst(), limit.period().dividedBy(limit.burst()));
+    }
+
+    RateLimit rateLimit() {
+        return RateLimit.oneEvery(recovery, failures);
     }
 }

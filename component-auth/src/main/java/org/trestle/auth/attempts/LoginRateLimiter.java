@@ -1,17 +1,17 @@
 package org.trestle.auth.attempts;
 
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.KeyedRateLimiter;
+import org.trestle.cluster.budget.RateLimit;
 
 /**
  * Rate-limits failed logins on one node. Successful logins are not counted. Nonexistent accounts are treated like real
  * ones, so that the limits do not reveal which accounts exist. Thread-safe.
  */
 public final class LoginRateLimiter {
-    private static final int FAILURES_WHILE_UNDER_ATTACK = 1;
 
     /**
      * The failure limit for all clients of one edge proxy together, as a multiple of the limit for one address. An edge
@@ -19,27 +19,20 @@ public final class LoginRateLimiter {
      */
     private static final int ADDRESSES_PER_EDGE = 100;
 
-    private final AttemptLimits limits;
-    private final LongSupplier nanoTime;
-    private final LoginFailureCounter addresses;
-    private final LoginFailureCounter edges;
-    private final LoginFailureRateLimit perEdge;
-    private final LoginFailureCounter pairs;
-    private final LoginFailureCounter accounts;
+    private final KeyedRateLimiter addresses;
+    private final KeyedRateLimiter edges;
+    private final KeyedRateLimiter pairs;
+    private final KeyedRateLimiter accounts;
     private final LongAdder refusedAddresses = new LongAdder();
     private final LongAdder refusedAccounts = new LongAdder();
 
     /** Creates a limiter. {@code nanoTime} is a monotonic clock like {@link System#nanoTime}. */
     public LoginRateLimiter(AttemptLimits limits, LongSupplier nanoTime) {
-        this.limits = limits;
-        this.nanoTime = nanoTime;
-        this.addresses = new LoginFailureCounter(limits.perAddress(), limits.remembered());
-        this.perEdge = new LoginFailureRateLimit(
-                (int) Math.min(Integer.MAX_VALUE, (long) limits.perAddress().failures() * ADDRESSES_PER_EDGE),
-                Duration.ofNanos(Math.max(1, limits.perAddress().recovery().toNanos() / ADDRESSES_PER_EDGE)));
-        this.edges = new LoginFailureCounter(perEdge, limits.remembered());
-        this.pairs = new LoginFailureCounter(limits.perAccountAndAddress(), limits.remembered());
-        this.accounts = new LoginFailureCounter(limits.perAccount(), limits.remembered());
+        RateLimit perAddress = limits.perAddress().rateLimit();
+        this.addresses = new KeyedRateLimiter(perAddress, limits.remembered(), nanoTime);
+        this.edges = new KeyedRateLimiter(perAddress.times(ADDRESSES_PER_EDGE), limits.remembered(), nanoTime);
+        this.pairs = new KeyedRateLimiter(limits.perAccountAndAddress().rateLimit(), limits.remembered(), nanoTime);
+        this.accounts = new KeyedRateLimiter(limits.perAccount().rateLimit(), limits.remembered(), nanoTime);
     }
 
     /** Creates a limiter with the default limits and the system clock. */
@@ -94,21 +87,18 @@ public final class LoginRateLimiter {
          * @param jid a normalised bare JID
          */
         public boolean tryAcquire(String jid) {
-            long now = nanoTime.getAsLong();
-            if (!addresses.below(address, limits.perAddress().failures(), now)
-                    || (edge != null && !edges.below(edge, perEdge.failures(), now))) {
+            if (!addresses.admits(address, 1) || (edge != null && !edges.admits(edge, 1))) {
                 refusedAddresses.increment();
                 return false;
             }
-            boolean underAttack = !accounts.below(jid, limits.perAccount().failures(), now);
-            int allowedFailures = underAttack
-                    ? FAILURES_WHILE_UNDER_ATTACK
-                    : limits.perAccountAndAddress().failures();
+            // While the account is under attack, the attempt needs a full bucket: the pair may have no failure yet.
+            long needed = accounts.admits(jid, 1) ? 1 : pairs.limit().burst();
             String pairKey = address + " " + jid;
-            if (!pairs.add(pairKey, allowedFailures, now)) {
+            if (!pairs.tryAcquire(pairKey, needed)) {
                 refusedAccounts.increment();
                 return false;
             }
+            pairs.refund(pairKey, needed - 1);
             account = jid;
             pair = pairKey;
             return true;
@@ -123,20 +113,19 @@ public final class LoginRateLimiter {
 
         /** Reports a wrong password. */
         public void failed() {
-            long now = nanoTime.getAsLong();
-            addresses.add(address, limits.perAddress().failures(), now);
+            addresses.tryAcquire(address);
             if (edge != null) {
-                edges.add(edge, perEdge.failures(), now);
+                edges.tryAcquire(edge);
             }
             if (account != null) {
-                accounts.add(account, limits.perAccount().failures(), now);
+                accounts.tryAcquire(account);
             }
         }
 
         /** Reports that the password was not checked after all. */
         public void cancelled() {
             if (pair != null) {
-                pairs.remove(pair, nanoTime.getAsLong());
+                pairs.refund(pair, 1);
             }
         }
     }

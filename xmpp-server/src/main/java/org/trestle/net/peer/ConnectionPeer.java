@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.attempts.IpRateLimitKey;
 
 /**
  * The client of a connection or of an HTTP request, and the path by which it arrived. Access checks must use
@@ -108,6 +109,11 @@ public record ConnectionPeer(
 
     private static boolean isLoopback(InetSocketAddress address) {
         return address.getAddress() != null && address.getAddress().isLoopbackAddress();
+    }
+
+    /** Returns the network to which the client's work is charged; see {@link IpRateLimitKey}. */
+    public String network() {
+        return IpRateLimitKey.of(client.getAddress(), edge);
     }
 
     /** Returns the client's address without its port. */

@@ -1,43 +1,31 @@
 package org.trestle.net.peer;
 
-import java.time.Duration;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.function.LongSupplier;
-import org.trestle.auth.attempts.IpRateLimitKey;
+import org.trestle.cluster.budget.KeyedRateLimiter;
+import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.cluster.budget.Principal;
 
 /**
  * Rate limits a log message that peers can trigger. Each minute, it allows one line per address, for at most
  * {@link #MAX_ADDRESSES_PER_INTERVAL} addresses. Thread-safe.
  */
 public final class PeerLogLimiter {
-    static final Duration INTERVAL = Duration.ofMinutes(1);
     static final int MAX_ADDRESSES_PER_INTERVAL = 20;
+    private static final int MAX_TRACKED_ADDRESSES = 256;
 
-    private final LongSupplier nanos;
-
-    /** When each address was logged, oldest first. */
-    private final Map<String, Long> logged = new LinkedHashMap<>();
+    private final KeyedRateLimiter lines;
 
     public PeerLogLimiter() {
         this(System::nanoTime);
     }
 
     PeerLogLimiter(LongSupplier nanos) {
-        this.nanos = nanos;
+        lines = new KeyedRateLimiter(LimitedRate.PEER_LOG_LINES.limit(), MAX_TRACKED_ADDRESSES, nanos)
+                .withClassTotal(LimitedRate.PEER_LOG_LINES.limit().times(MAX_ADDRESSES_PER_INTERVAL));
     }
 
     /** Returns whether a line about this peer may be logged now, and if so, counts it. */
     public boolean allows(ConnectionPeer peer) {
-        String address = IpRateLimitKey.of(peer.client());
-        synchronized (logged) {
-            long now = nanos.getAsLong();
-            Iterator<Long> oldest = logged.values().iterator();
-            while (oldest.hasNext() && now - oldest.next() >= INTERVAL.toNanos()) {
-                oldest.remove();
-            }
-            return logged.size() < MAX_ADDRESSES_PER_INTERVAL && logged.putIfAbsent(address, now) == null;
-        }
+        return lines.tryAcquire(Principal.unauthenticated(peer.network()), 1);
     }
 }

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
@@ -76,6 +77,9 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
 
     private volatile State state = State.OPEN;
 
+    /** Computed at the first use, so that an idle session does not hold it. A race only computes it twice. */
+    private @Nullable Principal principal;
+
     protected Endpoint(String id, Priority priority, XmppStream stream, EndpointContext context) {
         this.id = id;
         this.priority = priority;
@@ -107,6 +111,17 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     @Override
     public final Priority priority() {
         return priority;
+    }
+
+    /** Returns the principal to which this endpoint's work is charged. */
+    public final Principal principal() {
+        Principal known = principal;
+        if (known == null) {
+            known = context.priorities()
+                    .principal(address(), priority, stream.connectionPeer().network());
+            principal = known;
+        }
+        return known;
     }
 
     /**

@@ -1,10 +1,12 @@
 package org.trestle.xmpp.feature;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.Store;
 import org.trestle.xmpp.component.ComponentNames;
@@ -42,11 +44,22 @@ public record FeatureServices(
      * edge proxy in the DMZ.
      */
     public boolean isOutside(Jid address) {
+        Endpoint endpoint = localSession(address);
+        return endpoint != null && endpoint.stream().connectionPeer().edge() != null;
+    }
+
+    /** Returns the session with this address if it is on this node. */
+    public @Nullable Endpoint localSession(Jid address) {
         Binding binding = address instanceof FullJid full
                 ? cluster.directory().binding(full.bareJid().toString(), full.resource())
                 : null;
-        Endpoint endpoint = binding == null ? null : endpoints.get(binding.session());
-        return endpoint != null && endpoint.stream().connectionPeer().edge() != null;
+        return binding == null ? null : endpoints.get(binding.session());
+    }
+
+    /** Returns the principal to which the requests of this address are charged. */
+    public Principal principalOf(Jid address) {
+        Endpoint session = localSession(address);
+        return session == null ? priorities().principal(address) : session.principal();
     }
 
     /**

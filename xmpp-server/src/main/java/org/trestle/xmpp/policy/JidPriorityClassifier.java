@@ -3,6 +3,7 @@ package org.trestle.xmpp.policy;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -51,6 +52,29 @@ public final class JidPriorityClassifier {
             return Priority.ANONYMOUS;
         }
         return isInfrastructure.test(account) ? Priority.RESERVED : Priority.ACCOUNT;
+    }
+
+    /**
+     * Returns the principal of an address whose connection is not known. Prefer {@code Endpoint.principal}, which knows
+     * the network of an anonymous user or a guest.
+     */
+    public Principal principal(Jid address) {
+        return principal(address, of(address), Principal.UNKNOWN);
+    }
+
+    /** Returns the principal of an address that has this priority and is connected from this network. */
+    public Principal principal(Jid address, Priority priority, String network) {
+        String name = address.bare().toString();
+        if (priority == Priority.RESERVED) {
+            return Principal.component(isLocalDomain.test(address.domain()) ? name : address.domain());
+        }
+        if (priority == Priority.ACCOUNT) {
+            return Principal.account(name);
+        }
+        if (!isLocalDomain.test(address.domain())) {
+            return Principal.remote(name, address.domain());
+        }
+        return accounts.isAnonymous(name) ? Principal.anonymous(name, network) : Principal.guest(name, name, network);
     }
 
     /**

@@ -9,8 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.attempts.IpRateLimitKey;
 import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.budget.KeyedRateLimiter;
+import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.feature.Feature;
@@ -198,11 +201,11 @@ public final class RegisterFeature implements Feature {
     /** Registers accounts for unauthenticated clients. */
     private static final class NewAccounts {
         private final FeatureServices services;
-        private final RegistrationRateLimiter rate;
+        private final KeyedRateLimiter rate;
 
         private NewAccounts(FeatureServices services) {
             this.services = services;
-            this.rate = new RegistrationRateLimiter(services.timers());
+            this.rate = new KeyedRateLimiter(LimitedRate.REGISTRATIONS, services.timers()::nanos);
         }
 
         private CompletionStage<Stanza> answer(String domain, Iq request, InetAddress peer) {
@@ -237,7 +240,7 @@ public final class RegisterFeature implements Feature {
                                 Condition.RESOURCE_CONSTRAINT,
                                 "the server has no memory left for new accounts; ask its operator")));
             }
-            if (!rate.allows(peer)) {
+            if (!rate.tryAcquire(IpRateLimitKey.of(peer))) {
                 services.registry()
                         .counter("xmpp.registration.refused", "why", "rate")
                         .increment();
