@@ -60,7 +60,8 @@ final class NodeAuthentication {
                 derivation,
                 timers::now,
                 ServedDomains.only(() -> served(settings, config)),
-                cleanup.names());
+                cleanup.names(),
+                cluster::level);
         operators = new OperatorAccountStore(cluster.tables(), derivation);
         AccountPepDataAccess content = new AccountPepDataAccess(cluster, runtime.store, timers, cleaner);
         ldap = new LdapService(cluster, accounts, content::mergeVCard, timers, runtime.metrics);

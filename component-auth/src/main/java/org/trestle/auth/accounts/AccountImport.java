@@ -34,6 +34,7 @@ final class AccountImport {
     private final KeyDerivation derivation;
     private final ImportFile file;
     private final boolean passwords;
+    private final int featureLevel;
     private final Predicate<ImportReport> shouldContinue;
     private final ExecutorService workers;
 
@@ -52,12 +53,14 @@ final class AccountImport {
             KeyDerivation derivation,
             ImportFile file,
             boolean passwords,
+            int featureLevel,
             Predicate<ImportReport> shouldContinue) {
         this.tables = tables;
         this.deletedNames = deletedNames;
         this.derivation = derivation;
         this.file = file;
         this.passwords = passwords;
+        this.featureLevel = featureLevel;
         this.shouldContinue = shouldContinue;
         AtomicInteger count = new AtomicInteger();
         this.workers = Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors(), task -> {
@@ -144,7 +147,8 @@ final class AccountImport {
         for (Map.Entry<String, ScramKeys> account : batch.keys().entrySet()) {
             Row row = tables.get(ReplicatedAccountStore.TABLE, account.getKey());
             boolean admin = row != null && AccountRow.decode(row).admin();
-            byte[] value = new AccountRow(admin, account.getValue()).encode();
+            long identity = row == null ? AccountIdentity.create(featureLevel) : AccountIdentity.of(row);
+            byte[] value = new AccountRow(admin, account.getValue()).encode(identity);
             if (row == null) {
                 change.put(ReplicatedAccountStore.TABLE, account.getKey(), value, Change.ABSENT);
                 DeletedAccountTombstones.requireClean(change, account.getKey());

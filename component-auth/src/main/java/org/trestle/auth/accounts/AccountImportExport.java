@@ -162,7 +162,8 @@ public final class AccountImportExport {
 
     /** Adds an account, and deletes the rows that a former account of this name has left behind. */
     private void add(Change.Builder change, String jid, ScramKeys keys) {
-        change.put(ReplicatedAccountStore.TABLE, jid, new AccountRow(false, keys).encode(), Change.ABSENT);
+        long identity = AccountIdentity.create(featureLevel.getAsInt());
+        change.put(ReplicatedAccountStore.TABLE, jid, new AccountRow(false, keys).encode(identity), Change.ABSENT);
         DeletedAccountTombstones.requireClean(change, jid);
         for (Row leftover : new AccountData(tables).of(jid)) {
             if (!leftover.table().equals(AlternateScramKeyStore.TABLE)) {

@@ -1,11 +1,16 @@
 package org.trestle.auth.accounts;
 
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.trestle.auth.scram.ScramKeys;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.cluster.api.VersionedEncoding;
 
-/** An account's row in the table {@code users}: one byte of flags, followed by the SCRAM keys. */
+/**
+ * An account's row in the table {@code users}: one byte of flags, followed by the SCRAM keys. If the account has an
+ * {@link AccountIdentity}, the row begins with it.
+ */
 record AccountRow(boolean admin, ScramKeys keys) {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(2);
 
@@ -15,14 +20,39 @@ record AccountRow(boolean admin, ScramKeys keys) {
      */
     private static final VersionedEncoding SUBSET_FORMAT = new VersionedEncoding(3);
 
+    /**
+     * The row format for an account with an identity: the identity, followed by a row in one of the other formats. Only
+     * members of feature level 6 can read it.
+     */
+    private static final VersionedEncoding IDENTITY_FORMAT = new VersionedEncoding(4);
+
+    private static final int IDENTITY_PREFIX_BYTES = 1 + Long.BYTES;
     private static final int ADMIN = 1;
+
+    /** Returns the number of bytes that precede the format version of the flags and keys. */
+    private static int prefixBytes(byte[] value) {
+        return value.length > IDENTITY_PREFIX_BYTES && value[0] == IDENTITY_FORMAT.version() ? IDENTITY_PREFIX_BYTES : 0;
+    }
+
+    static long identity(byte[] value) {
+        return prefixBytes(value) == 0 ? AccountIdentity.NONE : ByteBuffer.wrap(value).getLong(1);
+    }
 
     /** Returns whether a row lacks the key of a hash function, without decoding it. */
     static boolean lacksKeys(Row row) {
-        return row.value().length > 0 && row.value()[0] == SUBSET_FORMAT.version();
+        return row.value().length > 0 && row.value()[prefixBytes(row.value())] == SUBSET_FORMAT.version();
     }
 
-    byte[] encode() {
+    byte[] encode(long identity) {
+        return identity == AccountIdentity.NONE
+                ? encodeFlagsAndKeys()
+                : IDENTITY_FORMAT.write(out -> {
+                    out.writeLong(identity);
+                    out.write(encodeFlagsAndKeys());
+                });
+    }
+
+    private byte[] encodeFlagsAndKeys() {
         return (keys.isComplete() ? FORMAT : SUBSET_FORMAT).write(out -> {
             out.writeByte(admin ? ADMIN : 0);
             if (keys.isComplete()) {
@@ -37,7 +67,8 @@ record AccountRow(boolean admin, ScramKeys keys) {
     static AccountRow decode(Row row) {
         try {
             boolean subset = lacksKeys(row);
-            return (subset ? SUBSET_FORMAT : FORMAT).read(row.value(), in -> {
+            byte[] value = Arrays.copyOfRange(row.value(), prefixBytes(row.value()), row.value().length);
+            return (subset ? SUBSET_FORMAT : FORMAT).read(value, in -> {
                 boolean admin = (in.readByte() & ADMIN) != 0;
                 AccountRow account = new AccountRow(admin, subset ? ScramKeys.decodeSubset(in) : ScramKeys.decode(in));
                 if (in.available() > 0) {

@@ -116,7 +116,7 @@ public final class ExternalAccountStore {
             change.put(
                     ReplicatedAccountStore.TABLE,
                     jid,
-                    row.encode(),
+                    row.encode(AccountIdentity.of(state.account())),
                     state.account().version());
             AlternateScramKeyStore.write(change, jid, ScramKeys.NONE, tables);
         }

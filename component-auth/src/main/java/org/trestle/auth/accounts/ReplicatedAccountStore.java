@@ -1,5 +1,6 @@
 package org.trestle.auth.accounts;
 
+import org.trestle.cluster.api.Cluster;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -48,6 +49,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     private final AccountsWithoutScramKeyCounter missingKeys;
     private final FastTokenStore tokens;
     private final ExternalAccountStore external;
+    private final IntSupplier featureLevel;
 
     public ReplicatedAccountStore(Tables tables, KeyDerivation derivation) {
         this(tables, derivation, InstantSource.system());
@@ -73,6 +75,18 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
             InstantSource clock,
             ServedDomains domains,
             DeletedAccountTombstones deletedNames) {
+        this(tables, derivation, clock, domains, deletedNames, () -> Cluster.LEVEL_VERIFIED_DATA);
+    }
+
+    /** Creates the store for a cluster whose members may run different releases. */
+    public ReplicatedAccountStore(
+            Tables tables,
+            KeyDerivation derivation,
+            InstantSource clock,
+            ServedDomains domains,
+            DeletedAccountTombstones deletedNames,
+            IntSupplier featureLevel) {
+        this.featureLevel = featureLevel;
         this.deletedNames = deletedNames;
         this.tables = tables;
         this.clock = clock;
@@ -130,7 +144,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
      * that the new account does not inherit them.
      */
     private Change added(String key, AccountRow account, AccountStatus accountStatus, List<Row> leftovers) {
-        Change.Builder change = Change.of().put(TABLE, key, account.encode(), Change.ABSENT);
+        Change.Builder change = Change.of().put(TABLE, key, account.encode(AccountIdentity.create(featureLevel.getAsInt())), Change.ABSENT);
         DeletedAccountTombstones.requireClean(change, key);
         AlternateScramKeyStore.write(change, key, account.keys(), tables);
         boolean ordinary = accountStatus.equals(AccountStatus.DEFAULT);
@@ -333,7 +347,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
             byte[] file, boolean passwords, Predicate<ImportReport> shouldContinue) {
         try {
             return new AccountImport(
-                            tables, deletedNames, derivation, ImportFile.read(file, domains), passwords, shouldContinue)
+                            tables, deletedNames, derivation, ImportFile.read(file, domains), passwords, featureLevel.getAsInt(), shouldContinue)
                     .run();
         } catch (AccountException invalidFile) {
             return CompletableFuture.failedFuture(invalidFile);
@@ -363,7 +377,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     @Override
     public ListenerRegistration onDeleted(Consumer<String> listener) {
         return tables.watch(TABLE, (before, after) -> {
-            if (before != null && after == null) {
+            if (before != null && AccountIdentity.hasEnded(before, after)) {
                 listener.accept(before.key());
             }
         });
@@ -396,7 +410,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     }
 
     private CompletionStage<Void> replace(Row row, AccountRow account, Change.Builder change) {
-        change.put(TABLE, row.key(), account.encode(), row.version());
+        change.put(TABLE, row.key(), account.encode(AccountIdentity.of(row)), row.version());
         return written(
                 row.key(),
                 AlternateScramKeyStore.write(change, row.key(), account.keys(), tables)

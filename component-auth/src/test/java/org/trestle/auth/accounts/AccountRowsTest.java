@@ -65,11 +65,20 @@ final class AccountRowsTest {
 
     @Test
     void anAccount() {
-        assertEquals("0200" + KEYS, hex(new AccountRow(false, keys()).encode()));
-        assertEquals("0201" + KEYS, hex(new AccountRow(true, keys()).encode()));
+        assertEquals("0200" + KEYS, hex(new AccountRow(false, keys()).encode(AccountIdentity.NONE)));
+        assertEquals("0201" + KEYS, hex(new AccountRow(true, keys()).encode(AccountIdentity.NONE)));
         AccountRow read = AccountRow.decode(row("0201" + KEYS));
         assertTrue(read.admin());
-        assertEquals("0201" + KEYS, hex(read.encode()));
+        assertEquals("0201" + KEYS, hex(read.encode(AccountIdentity.NONE)));
+    }
+
+    @Test
+    void anAccountWithAnIdentity() {
+        String encoded = "04" + "0102030405060709" + "0201" + KEYS;
+        assertEquals(encoded, hex(new AccountRow(true, keys()).encode(0x0102030405060709L)));
+        assertEquals(0x0102030405060709L, AccountIdentity.of(row(encoded)));
+        assertEquals("0201" + KEYS, hex(AccountRow.decode(row(encoded)).encode(AccountIdentity.NONE)));
+        assertTrue(AccountRow.lacksKeys(row(hex(new AccountRow(false, ScramKeys.NONE).encode(1)))));
     }
 
     @Test
@@ -79,7 +88,7 @@ final class AccountRowsTest {
         }
         assertEquals(
                 "account " + JID + " was written by a newer version of this program; update this node",
-                unreadable("0400" + KEYS));
+                unreadable("0500" + KEYS));
         assertEquals(
                 "account " + JID + " is damaged: it has trailing bytes after its keys",
                 unreadable("0200" + KEYS + "00"));

@@ -1,5 +1,7 @@
 package org.trestle.auth.accounts;
 
+import java.util.HashSet;
+import org.trestle.cluster.api.Cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -37,6 +39,37 @@ final class ReplicatedAccountStoreTest {
     @AfterEach
     void close() {
         derivation.close();
+    }
+
+    @Test
+    void anIdentityLastsAsLongAsItsAccount() throws Exception {
+        String sam = "sam@trestle.test";
+        byte[] file = (sam + ",imported\n").getBytes(StandardCharsets.UTF_8);
+        got(accounts.add(sam, "one", false));
+        long first = AccountIdentity.of(tables, sam);
+        got(accounts.passwd(sam, "two"));
+        got(accounts.admin(sam, true));
+        got(accounts.importAll(file, true, report -> true));
+        assertEquals(first, AccountIdentity.of(tables, sam));
+
+        got(accounts.del(sam));
+        got(accounts.importAll(file, true, report -> true));
+        assertEquals(
+                3,
+                new HashSet<>(List.of(AccountIdentity.NONE, first, AccountIdentity.of(tables, sam))).size());
+    }
+
+    @Test
+    void olderMembersCanReadTheAccountsOfAMixedCluster() throws Exception {
+        ReplicatedAccountStore mixed = new ReplicatedAccountStore(
+                tables,
+                derivation,
+                InstantSource.system(),
+                ServedDomains.ANY,
+                new DeletedAccountTombstones(tables),
+                () -> Cluster.RESOURCE_LIMITS);
+        got(mixed.add("sam@trestle.test", "one", false));
+        assertEquals(2, tables.rows("users").get(0).value()[0], "the row format");
     }
 
     @Test
@@ -135,7 +168,7 @@ final class ReplicatedAccountStoreTest {
     void anOlderAccountGetsAlternateKeys() throws Exception {
         ScramKeys older = got(derivation.keys("5 m\u00b2"));
         tables.commit(Change.of()
-                .put("users", "old@trestle.test", new AccountRow(true, older).encode())
+                .put("users", "old@trestle.test", new AccountRow(true, older).encode(AccountIdentity.NONE))
                 .build());
         assertFalse(fits("old@trestle.test", "5 m2"));
         CompletableFuture<Void> completed = new CompletableFuture<>();
@@ -155,7 +188,7 @@ final class ReplicatedAccountStoreTest {
         Row before = Objects.requireNonNull(tables.get(AlternateScramKeyStore.TABLE, "alice@trestle.test"));
         ScramKeys fresh = got(derivation.keys("another"));
         got(tables.commit(Change.of()
-                .put("users", "alice@trestle.test", new AccountRow(false, fresh).encode())
+                .put("users", "alice@trestle.test", new AccountRow(false, fresh).encode(AccountIdentity.NONE))
                 .build()));
         assertEquals(before, tables.get(AlternateScramKeyStore.TABLE, "alice@trestle.test"));
         assertFalse(fits("alice@trestle.test", "5 m2"));

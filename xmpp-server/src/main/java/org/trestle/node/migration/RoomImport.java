@@ -1,5 +1,6 @@
 package org.trestle.node.migration;
 
+import org.trestle.cluster.api.Tables;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -31,6 +32,7 @@ final class RoomImport {
     private static final int MAX_SUBJECT_CHARS = 16 * 1024;
 
     private final PersistentRoomImporter transfer;
+    private final Tables tables;
     private final Set<String> services;
     private final MigrationReport report;
     private final boolean dryRun;
@@ -40,6 +42,7 @@ final class RoomImport {
 
     RoomImport(MigrationDependencies node, MigrationReport report, boolean dryRun) {
         this.transfer = node.rooms();
+        this.tables = node.cluster().tables();
         this.services =
                 MucServiceDomains.all(node.cluster().tables(), node.settings().domainNames());
         this.report = report;
@@ -136,6 +139,7 @@ final class RoomImport {
             BareJid address, String id, Instant time, String nickname, @Nullable Jid sender, Element element) {
         Jid from = nickname.isEmpty() ? address : Jid.of(address + "/" + nickname);
         return PersistentRoomImporter.archived(
+                tables,
                 address,
                 Objects.requireNonNull(rooms.get(address)),
                 id,

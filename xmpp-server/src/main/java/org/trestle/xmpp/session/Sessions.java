@@ -1,5 +1,6 @@
 package org.trestle.xmpp.session;
 
+import org.trestle.auth.accounts.AccountIdentity;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
 import java.util.List;
@@ -196,7 +197,7 @@ public final class Sessions implements AutoCloseable {
 
     /** Ends the sessions of a deleted account. */
     private void onAccountChanged(@Nullable Row before, @Nullable Row after) {
-        if (before == null || after != null) {
+        if (before == null || !AccountIdentity.hasEnded(before, after)) {
             return;
         }
         deletions.add(before.key());

@@ -1,5 +1,7 @@
 package org.trestle.xmpp.server;
 
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import org.trestle.xmpp.stanza.Message;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -151,6 +153,32 @@ final class DeletedAccountsTest extends RoomFixture {
         assertRefused(Condition.FORBIDDEN, last(archive(kim, ROOM, "")));
         assertRefused(Condition.REGISTRATION_REQUIRED, enter(kim, "Kim").expect());
         assertEquals(List.of(), tables.rows("of-room.names"));
+    }
+
+    @Test
+    void aNewAccountHasAnotherOccupantId() throws Exception {
+        String first = occupantIdOfKim("desk");
+        await(accounts.passwd(KIM, "changed"));
+        assertEquals(first, occupantIdOfKim("phone"));
+
+        await(accounts.del(KIM));
+        await(accounts.add(KIM, "second", false));
+        assertNotEquals(first, occupantIdOfKim("desk"));
+    }
+
+    /** Lets Kim join and speak, and returns the ID that another occupant sees in both the presence and the message. */
+    private String occupantIdOfKim(String resource) throws Exception {
+        cluster.settleAll();
+        bob.drained();
+        Peer kim = cluster.node(2).client("kim", resource);
+        enters(kim, resource);
+        sendGroupchat(kim, "hello");
+        List<String> ids = upTo(bob, stanza -> stanza instanceof Message).stream()
+                .filter(stanza -> String.valueOf(stanza.from()).endsWith("/" + resource))
+                .map(stanza -> stanza.child("occupant-id", "urn:xmpp:occupant-id:0").attribute("id"))
+                .toList();
+        assertEquals(List.of(ids.get(0), ids.get(0)), ids);
+        return ids.get(0);
     }
 
     @Test

@@ -1,5 +1,7 @@
 package org.trestle.xmpp.feature.muc.maintenance;
 
+import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
+import org.trestle.auth.accounts.AccountIdentity;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.HexFormat;
@@ -87,12 +89,12 @@ public final class PersistentRoomImporter {
      * and that the previous server added, are removed.
      */
     public static StoreOperation.Import archived(
-            BareJid address, Room room, String id, Instant time, @Nullable Jid sender, Message message) {
+            Tables tables, BareJid address, Room room, String id, Instant time, @Nullable Jid sender, Message message) {
         Jid from = message.from();
         RoomEvent.GroupMessage event = new RoomEvent.GroupMessage(
                 from instanceof FullJid occupant ? occupant.resource() : "",
                 "",
-                sender == null ? "" : room.occupantId(sender),
+                sender == null ? "" : OccupantIds.of(room.salt(), sender, AccountIdentity.of(tables, sender.bare().toString())),
                 Objects.requireNonNullElse(message.id(), ""),
                 Objects.requireNonNullElse(message.lang(), ""),
                 MucElements.sanitizedContent(message),

@@ -23,7 +23,7 @@ public final class LiveRoom {
 
     private record OccupantIndex(Map<String, Occupant> byKey, Map<String, Occupant> bySession) {}
 
-    private record LastSender(String salt, Jid jid, String id) {}
+    private record LastSender(String salt, Jid jid, long identity, String id) {}
 
     private final BareJid address;
     private volatile @Nullable LastSender lastSender;
@@ -103,10 +103,10 @@ public final class LiveRoom {
      * Returns the sender's {@linkplain Room#occupantId occupant ID}. The last result is cached, because consecutive messages
      * often have the same sender.
      */
-    public String senderOccupantId(Room known, Jid user) {
+    public String senderOccupantId(Room known, Occupant sender) {
         LastSender last = lastSender;
-        if (last == null || !last.jid.equals(user) || !last.salt.equals(known.salt())) {
-            last = new LastSender(known.salt(), user, known.occupantId(user));
+        if (last == null || !last.jid.equals(sender.jid()) || last.identity != sender.identity() || !last.salt.equals(known.salt())) {
+            last = new LastSender(known.salt(), sender.jid(), sender.identity(), known.occupantId(sender));
             lastSender = last;
         }
         return last.id;

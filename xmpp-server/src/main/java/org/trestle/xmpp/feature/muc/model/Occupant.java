@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature.muc.model;
 
+import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.jid.Jid;
@@ -13,9 +14,10 @@ import org.trestle.xmpp.jid.Jid;
  * @param session the ID of the client session or component connection
  * @param presence the content of the last presence, without the elements that the room adds
  * @param version the version of the occupant's row
+ * @param identity the {@link AccountIdentity} of the real JID when the session joined
  */
 public record Occupant(
-        String nick, boolean primary, Jid jid, String session, Role role, byte[] presence, long version) {
+        String nick, boolean primary, Jid jid, String session, Role role, byte[] presence, long version, long identity) {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     /**
      * Separates the nickname from the session ID in the key of a secondary session. No nickname contains this
@@ -32,19 +34,19 @@ public record Occupant(
     }
 
     public Occupant primary(boolean now) {
-        return new Occupant(nick, now, jid, session, role, presence, version);
+        return new Occupant(nick, now, jid, session, role, presence, version, identity);
     }
 
     public Occupant with(Role other) {
-        return new Occupant(nick, primary, jid, session, other, presence, version);
+        return new Occupant(nick, primary, jid, session, other, presence, version, identity);
     }
 
     public Occupant with(byte[] other) {
-        return new Occupant(nick, primary, jid, session, role, other, version);
+        return new Occupant(nick, primary, jid, session, role, other, version, identity);
     }
 
     public Occupant withNickname(String other) {
-        return new Occupant(other, true, jid, session, role, presence, version);
+        return new Occupant(other, true, jid, session, role, presence, version, identity);
     }
 
     public byte[] encode() {
@@ -54,6 +56,10 @@ public record Occupant(
             out.writeUTF(role.value());
             out.writeInt(presence.length);
             out.write(presence);
+            // The identity is optional: rows of older releases end before it.
+            if (identity != AccountIdentity.NONE) {
+                out.writeLong(identity);
+            }
         });
     }
 
@@ -65,8 +71,9 @@ public record Occupant(
             String session = in.readUTF();
             Role role = Role.of(in.readUTF());
             byte[] presence = in.readNBytes(in.readInt());
+            long identity = in.available() > 0 ? in.readLong() : AccountIdentity.NONE;
             return new Occupant(
-                    nick, separator < 0, jid, session, role == null ? Role.VISITOR : role, presence, row.version());
+                    nick, separator < 0, jid, session, role == null ? Role.VISITOR : role, presence, row.version(), identity);
         });
     }
 }

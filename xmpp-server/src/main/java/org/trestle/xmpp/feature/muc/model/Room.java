@@ -126,8 +126,8 @@ public record Room(
                         == 1;
     }
 
-    public String occupantId(Jid user) {
-        return OccupantIds.of(salt, user);
+    public String occupantId(Occupant occupant) {
+        return OccupantIds.of(salt, occupant.jid(), occupant.identity());
     }
 
     /**

@@ -39,7 +39,7 @@ public sealed interface RoomEvent {
      */
     static GroupMessage notification(Room room, Occupant who, Element content) {
         byte[] bytes = Payload.of(content).bytes();
-        return new GroupMessage(who.nick(), who.session(), room.occupantId(who.jid()), "", "", bytes, 0);
+        return new GroupMessage(who.nick(), who.session(), room.occupantId(who), "", "", bytes, 0);
     }
 
     /** An occupant has joined, or has rejoined to receive the room's state again. */

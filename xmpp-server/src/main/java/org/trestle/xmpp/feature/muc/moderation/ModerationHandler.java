@@ -81,7 +81,7 @@ record ModerationHandler(Timers timers) implements RoomExtension {
                                 Condition.FORBIDDEN, "only moderators may retract the messages of other occupants");
                     }
                     ModeratorAction action = new ModeratorAction(
-                            query.room().withResource(moderator.nick()), query.occupantId(), reason);
+                            query.room().withResource(moderator.nick()), query.occupantId(moderator), reason);
                     query.retract(change, action.on(target, timers.now().truncatedTo(ChronoUnit.MILLIS)), archived);
                 }));
     }

@@ -1,5 +1,7 @@
 package org.trestle.xmpp.feature.muc.occupantid;
 
+import java.nio.ByteBuffer;
+import org.trestle.auth.accounts.AccountIdentity;
 import java.nio.charset.StandardCharsets;
 import java.security.InvalidKeyException;
 import java.security.NoSuchAlgorithmException;
@@ -27,12 +29,16 @@ public final class OccupantIds {
 
     /**
      * Returns the occupant ID. It is the same for all sessions of an account in the room with this salt, and does not
-     * reveal the account.
+     * reveal the account. A later account of the same name has another {@code identity}, and thus another ID.
      */
-    public static String of(String salt, Jid user) {
+    public static String of(String salt, Jid user, long identity) {
         try {
             Mac mac = MAC.get();
             mac.init(new SecretKeySpec(salt.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
+            if (identity != AccountIdentity.NONE) {
+                // No JID begins with a zero byte, so the input differs from that of every address without an identity.
+                mac.update(ByteBuffer.allocate(1 + Long.BYTES).putLong(1, identity));
+            }
             byte[] id = mac.doFinal(user.bare().toString().getBytes(StandardCharsets.UTF_8));
             return Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(id, 18));
         } catch (InvalidKeyException impossible) {

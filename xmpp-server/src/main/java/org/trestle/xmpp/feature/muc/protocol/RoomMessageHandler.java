@@ -101,7 +101,7 @@ final class RoomMessageHandler {
         GroupMessage event = new GroupMessage(
                 sender.nick(),
                 session,
-                live.senderOccupantId(room, sender.jid()),
+                live.senderOccupantId(room, sender),
                 id == null ? "" : id,
                 lang == null ? "" : lang,
                 content,
@@ -174,7 +174,7 @@ final class RoomMessageHandler {
         Payload content = MucElements.with(
                 MucElements.sanitizedContent(message),
                 Element.of("x", MucElements.USER).build(),
-                OccupantIds.element(room.occupantId(sender.jid())));
+                OccupantIds.element(room.occupantId(sender)));
         for (Occupant each : receivers) {
             router.route(
                     new Message(

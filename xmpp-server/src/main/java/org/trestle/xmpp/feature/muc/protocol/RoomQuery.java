@@ -106,9 +106,9 @@ public final class RoomQuery {
         return existingRoom().affiliation(requester());
     }
 
-    /** Returns the requester's occupant ID (XEP-0421). */
-    public Element occupantId() throws RoomException {
-        return OccupantIds.element(existingRoom().occupantId(requester()));
+    /** Returns an occupant's ID (XEP-0421). */
+    public Element occupantId(Occupant occupant) throws RoomException {
+        return OccupantIds.element(existingRoom().occupantId(occupant));
     }
 
     private Room existingRoom() throws RoomException {

@@ -1,5 +1,7 @@
 package org.trestle.xmpp.feature.muc.store;
 
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.auth.accounts.AccountIdentity;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -67,6 +69,11 @@ public final class RoomStore {
     public RoomStore(Tables tables, Timers timers, MeterRegistry registry) {
         this.tables = tables;
         this.rejectedMessages = new RejectedMessages(tables, timers, registry);
+    }
+
+    /** Returns the {@link AccountIdentity} of an address. */
+    public long identityOf(Jid user) {
+        return AccountIdentity.of(tables, user.bare().toString());
     }
 
     /**

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature.muc.store;
 
+import org.trestle.auth.accounts.AccountIdentity;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.trestle.cluster.api.Change;
@@ -33,7 +34,7 @@ public final class RoomRows {
 
     public static void addOccupant(Tables tables, BareJid room, String nick, Jid who, String presence) {
         Occupant occupant = new Occupant(
-                nick, true, who, "session of " + nick, Role.MODERATOR, presence.getBytes(StandardCharsets.UTF_8), 0);
+                nick, true, who, "session of " + nick, Role.MODERATOR, presence.getBytes(StandardCharsets.UTF_8), 0, AccountIdentity.NONE);
         tables.commit(Change.of()
                 .put(RoomStore.OCCUPANTS, room + "/" + nick, occupant.encode())
                 .build());

@@ -1,5 +1,8 @@
 package org.trestle.xmpp.feature.muc.store;
 
+import org.trestle.xmpp.feature.muc.model.Role;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.auth.accounts.AccountIdentity;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -66,8 +69,11 @@ final class RoomStoreTest {
             Room room = new Room(
                     RoomConfig.DEFAULT, RoomPrivacySettings.DEFAULT, Map.of(), false, salt, null, Change.ABSENT);
             for (String name : List.of("alice", "alice", "bob", "alice")) {
-                BareJid who = BareJid.of(name + "@trestle.test");
-                assertEquals(room.occupantId(who), live.senderOccupantId(room, who));
+                for (long identity : new long[] {AccountIdentity.NONE, 7, AccountIdentity.NONE}) {
+                    Occupant who = new Occupant(
+                            name, true, BareJid.of(name + "@trestle.test"), "s", Role.PARTICIPANT, new byte[0], 0, identity);
+                    assertEquals(room.occupantId(who), live.senderOccupantId(room, who));
+                }
             }
         }
     }
