@@ -1,6 +1,7 @@
 package org.trestle.store;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** One write to the store. An operation that deletes or replaces affects only what earlier operations have written. */
 public sealed interface StoreOperation {
@@ -27,8 +28,50 @@ public sealed interface StoreOperation {
     /**
      * Adds a record with a given ID and time, and replaces any record of the archive that has this ID. Records with
      * equal times keep the order of their operations. A time in the future is reduced to the time of the operation.
+     *
+     * @param listings the archives that share the record, each with its own ID for it. More than one requires feature
+     *     level 6
      */
-    record Import(ArchiveEntry entry, String id, long time, byte[] payload) implements StoreOperation {}
+    record Import(List<Listing> listings, long time, byte[] payload) implements StoreOperation {
+        public Import {
+            listings = List.copyOf(listings);
+            if (listings.isEmpty() || listings.size() > Append.MAX_ENTRIES) {
+                throw new IllegalArgumentException("a record belongs to 1 to " + Append.MAX_ENTRIES + " archives");
+            }
+        }
+
+        /** Creates the import into one archive. */
+        public Import(ArchiveEntry entry, String id, long time, byte[] payload) {
+            this(List.of(new Listing(entry, id)), time, payload);
+        }
+
+        /** Returns the entry in the first archive. */
+        public ArchiveEntry entry() {
+            return listings.get(0).entry();
+        }
+
+        /** Returns the ID in the first archive. */
+        public String id() {
+            return listings.get(0).id();
+        }
+
+        /** Returns the record's listing in an archive, or null if it has none. */
+        public @Nullable Listing listingIn(ArchiveIdentifier archive) {
+            for (Listing listing : listings) {
+                if (listing.entry().archive().equals(archive)) {
+                    return listing;
+                }
+            }
+            return null;
+        }
+
+        public Import with(List<Listing> other) {
+            return new Import(other, time, payload);
+        }
+    }
+
+    /** The entry and the ID of an imported record in one archive. */
+    record Listing(ArchiveEntry entry, String id) {}
 
     /**
      * Replaces the payload of a record, in all archives that share the record, for example with the tombstone of a

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,6 +82,36 @@ public abstract class StoreConformance {
         ArchivePage page = page(query);
         assertEquals(expected, String.join("", texts(page)));
         assertEquals(complete, page.complete());
+    }
+
+    @Test
+    void anImportedRecordCanBeSharedByTwoArchives() throws Exception {
+        ArchiveIdentifier one = ArchiveIdentifier.messagesOf("one@shared.test");
+        ArchiveIdentifier two = ArchiveIdentifier.messagesOf("two@shared.test");
+        List<StoreOperation.Listing> both = List.of(
+                new StoreOperation.Listing(new ArchiveEntry(one, two.owner()), "in one"),
+                new StoreOperation.Listing(new ArchiveEntry(two, one.owner()), "in two"));
+        commit(store().write().add(new StoreOperation.Import(both, 5, bytes("first"))));
+        commit(store().write().add(new StoreOperation.Import(both, 5, bytes("second"))));
+        commit(store().write().replace(one, "in one", bytes("third")));
+        commit(store().write().remove(one, "in one"));
+
+        assertEquals(
+                0,
+                store().query(ArchiveQuery.of(one).build())
+                        .toCompletableFuture()
+                        .get()
+                        .total());
+        ArchivePage page = store().query(
+                        ArchiveQuery.of(two).ids(List.of("in two")).build())
+                .toCompletableFuture()
+                .get();
+        assertEquals(
+                List.of("in two one@shared.test third"),
+                page.records().stream()
+                        .map(record -> record.id() + " " + record.peer() + " "
+                                + new String(record.payload(), StandardCharsets.UTF_8))
+                        .toList());
     }
 
     @Test

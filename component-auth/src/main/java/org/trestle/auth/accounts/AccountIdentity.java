@@ -1,10 +1,10 @@
 package org.trestle.auth.accounts;
 
-import org.trestle.cluster.api.Tables;
 import java.security.SecureRandom;
-import org.trestle.cluster.api.Row;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
 
 /**
  * Tells an account from earlier and later accounts of the same name. The identity is a random number that an account gets

@@ -31,11 +31,15 @@ record AccountRow(boolean admin, ScramKeys keys) {
 
     /** Returns the number of bytes that precede the format version of the flags and keys. */
     private static int prefixBytes(byte[] value) {
-        return value.length > IDENTITY_PREFIX_BYTES && value[0] == IDENTITY_FORMAT.version() ? IDENTITY_PREFIX_BYTES : 0;
+        return value.length > IDENTITY_PREFIX_BYTES && value[0] == IDENTITY_FORMAT.version()
+                ? IDENTITY_PREFIX_BYTES
+                : 0;
     }
 
     static long identity(byte[] value) {
-        return prefixBytes(value) == 0 ? AccountIdentity.NONE : ByteBuffer.wrap(value).getLong(1);
+        return prefixBytes(value) == 0
+                ? AccountIdentity.NONE
+                : ByteBuffer.wrap(value).getLong(1);
     }
 
     /** Returns whether a row lacks the key of a hash function, without decoding it. */

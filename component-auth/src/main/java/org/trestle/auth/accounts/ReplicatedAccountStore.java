@@ -1,6 +1,5 @@
 package org.trestle.auth.accounts;
 
-import org.trestle.cluster.api.Cluster;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -25,6 +24,7 @@ import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.auth.scram.ScramKeys;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
@@ -144,7 +144,8 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
      * that the new account does not inherit them.
      */
     private Change added(String key, AccountRow account, AccountStatus accountStatus, List<Row> leftovers) {
-        Change.Builder change = Change.of().put(TABLE, key, account.encode(AccountIdentity.create(featureLevel.getAsInt())), Change.ABSENT);
+        Change.Builder change = Change.of()
+                .put(TABLE, key, account.encode(AccountIdentity.create(featureLevel.getAsInt())), Change.ABSENT);
         DeletedAccountTombstones.requireClean(change, key);
         AlternateScramKeyStore.write(change, key, account.keys(), tables);
         boolean ordinary = accountStatus.equals(AccountStatus.DEFAULT);
@@ -347,7 +348,13 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
             byte[] file, boolean passwords, Predicate<ImportReport> shouldContinue) {
         try {
             return new AccountImport(
-                            tables, deletedNames, derivation, ImportFile.read(file, domains), passwords, featureLevel.getAsInt(), shouldContinue)
+                            tables,
+                            deletedNames,
+                            derivation,
+                            ImportFile.read(file, domains),
+                            passwords,
+                            featureLevel.getAsInt(),
+                            shouldContinue)
                     .run();
         } catch (AccountException invalidFile) {
             return CompletableFuture.failedFuture(invalidFile);

@@ -1,7 +1,5 @@
 package org.trestle.auth.accounts;
 
-import java.util.HashSet;
-import org.trestle.cluster.api.Cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -14,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKeys;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.sim.LocalTables;
@@ -54,9 +54,7 @@ final class ReplicatedAccountStoreTest {
 
         got(accounts.del(sam));
         got(accounts.importAll(file, true, report -> true));
-        assertEquals(
-                3,
-                new HashSet<>(List.of(AccountIdentity.NONE, first, AccountIdentity.of(tables, sam))).size());
+        assertEquals(3, new HashSet<>(List.of(AccountIdentity.NONE, first, AccountIdentity.of(tables, sam))).size());
     }
 
     @Test

@@ -1,6 +1,5 @@
 package org.trestle.node.migration;
 
-import org.trestle.cluster.api.Tables;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -9,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Tables;
 import org.trestle.node.console.Await;
 import org.trestle.node.migration.source.ImportedRoom;
 import org.trestle.node.shell.ConsoleException;

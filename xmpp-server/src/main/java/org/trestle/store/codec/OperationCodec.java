@@ -20,6 +20,7 @@ public final class OperationCodec {
     private static final int CLEAR = 10;
     private static final int NOTICE = 11;
     private static final int EVICT = 12;
+    private static final int SHARED_IMPORT = 13;
 
     /**
      * The initial buffer size for encoding an operation without its payload. It is enough for the owner and archive
@@ -36,6 +37,13 @@ public final class OperationCodec {
             out.number(APPEND)
                     .list(append.entries(), entry -> entry(out, entry))
                     .bytes(append.payload());
+        } else if (operation instanceof StoreOperation.Import shared
+                && shared.listings().size() > 1) {
+            out.number(SHARED_IMPORT).list(shared.listings(), listing -> {
+                entry(out, listing.entry());
+                out.text(listing.id());
+            });
+            out.number(shared.time()).bytes(shared.payload());
         } else if (operation instanceof StoreOperation.Import imported) {
             entry(out.number(IMPORT), imported.entry());
             out.text(imported.id()).number(imported.time()).bytes(imported.payload());
@@ -71,6 +79,11 @@ public final class OperationCodec {
                 switch (kind) {
                     case APPEND -> new StoreOperation.Append(in.list(() -> entry(in)), in.bytes());
                     case IMPORT -> new StoreOperation.Import(entry(in), in.text(), in.number(), in.bytes());
+                    case SHARED_IMPORT ->
+                        new StoreOperation.Import(
+                                in.list(() -> new StoreOperation.Listing(entry(in), in.text())),
+                                in.number(),
+                                in.bytes());
                     case REPLACE -> new StoreOperation.Replace(in.archive(), in.text(), in.bytes());
                     case REMOVE -> new StoreOperation.Remove(in.archive(), in.text());
                     case TRIM -> new StoreOperation.Trim(in.archive(), in.number(), in.number());

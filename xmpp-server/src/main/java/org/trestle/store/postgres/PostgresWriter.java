@@ -54,7 +54,7 @@ final class PostgresWriter {
             if (operation instanceof StoreOperation.Append append) {
                 append.entries().forEach(entry -> add(stored, entry, null, append.payload()));
             } else if (operation instanceof StoreOperation.Import record) {
-                add(stored, record.entry(), record.id(), record.payload());
+                record.listings().forEach(listing -> add(stored, listing.entry(), listing.id(), record.payload()));
             } else if (!(operation instanceof StoreOperation.Put
                     || operation instanceof StoreOperation.Delete
                     || operation instanceof StoreOperation.Evict)) {

@@ -40,9 +40,9 @@ public final class CommittedStoreWriteDispatcher implements CommittedStoreWriteS
             implements CommittedStoreOperation {
         @Override
         public String id(ArchiveIdentifier archive) {
-            return operation instanceof StoreOperation.Import imported
-                    ? imported.id()
-                    : ids.id(archive, new RecordPosition(time, sequence));
+            StoreOperation.Listing listing =
+                    operation instanceof StoreOperation.Import imported ? imported.listingIn(archive) : null;
+            return listing != null ? listing.id() : ids.id(archive, new RecordPosition(time, sequence));
         }
     }
 

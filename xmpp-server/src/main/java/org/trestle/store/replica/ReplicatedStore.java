@@ -80,6 +80,14 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         return new ReplicatedStoreWrite(this);
     }
 
+    /**
+     * Starts a write of records from a backup. It is limited by this node's disk but not by the store's total limit,
+     * because the cluster has accepted these records once already.
+     */
+    public StoreWrite restoreWrite() {
+        return new ReplicatedStoreWrite(this).restoring();
+    }
+
     @Override
     public ListenerRegistration listen(StoreListener listener) {
         return feed.listen(listener);

@@ -31,9 +31,16 @@ final class ReplicatedStoreWrite implements StoreWrite {
     private final List<StoreOperation> operations = new ArrayList<>(2);
     private final List<KeyValueQueryResult> pages = new ArrayList<>();
     private @Nullable String sender;
+    private boolean restoring;
 
     ReplicatedStoreWrite(ReplicatedStore store) {
         this.store = store;
+    }
+
+    /** See {@link ReplicatedStore#restoreWrite}. */
+    StoreWrite restoring() {
+        restoring = true;
+        return this;
     }
 
     @Override
@@ -99,7 +106,7 @@ final class ReplicatedStoreWrite implements StoreWrite {
                     page.version(),
                     (a, b) -> a == Change.ANY ? b : Math.min(a, b));
         }
-        if ((messageBytes > 0 || puts) && !store.admits()) {
+        if ((messageBytes > 0 || puts) && !(restoring ? store.limits().hasDiskSpace(store.health()) : store.admits())) {
             throw store.refused(Reason.FULL, "the server's storage is full");
         }
         long now = store.now();

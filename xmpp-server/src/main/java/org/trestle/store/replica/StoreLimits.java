@@ -63,8 +63,11 @@ public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes,
      * required free space, and the total size limit is not reached.
      */
     public boolean hasRoom(StoreHealth health) {
-        return health.writable()
-                && health.freeBytes() >= reserveBytes
-                && (totalBytes == 0 || health.usedBytes() < totalBytes);
+        return hasDiskSpace(health) && (totalBytes == 0 || health.usedBytes() < totalBytes);
+    }
+
+    /** Returns whether a node's store is writable and its disk has the required free space. */
+    public boolean hasDiskSpace(StoreHealth health) {
+        return health.writable() && health.freeBytes() >= reserveBytes;
     }
 }

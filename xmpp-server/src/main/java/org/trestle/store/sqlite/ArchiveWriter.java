@@ -42,20 +42,33 @@ final class ArchiveWriter {
     }
 
     void importRecord(SequencedOperation applied, StoreOperation.Import imported) throws SQLException {
-        Counters archive = catalog.find(imported.entry().archive());
-        RecordPosition existing = archive == null ? null : reader.find(archive, imported.id());
-        if (archive != null && existing != null) {
-            if (existing.sequence() > applied.sequence()) {
-                return;
+        List<StoreOperation.Listing> current =
+                new ArrayList<>(imported.listings().size());
+        for (StoreOperation.Listing listing : imported.listings()) {
+            Counters archive = catalog.find(listing.entry().archive());
+            RecordPosition existing = archive == null ? null : reader.find(archive, listing.id());
+            if (archive != null && existing != null) {
+                if (existing.sequence() > applied.sequence()) {
+                    continue;
+                }
+                removeEntry(archive, existing);
             }
-            removeEntry(archive, existing);
+            current.add(listing);
+        }
+        if (current.isEmpty()) {
+            return;
         }
         long time = Math.max(0, Math.min(imported.time(), applied.time()));
-        SequencedOperation stored = new SequencedOperation(applied.sequence(), time, applied.body());
+        byte[] body = current.size() == imported.listings().size()
+                ? applied.body()
+                : OperationCodec.encode(imported.with(current));
+        SequencedOperation stored = new SequencedOperation(applied.sequence(), time, body);
         insertRecord(stored);
-        archive = insertEntry(imported.entry(), stored, imported.payload().length);
-        database.update(
-                "INSERT INTO imported_ids VALUES (?, ?, ?, ?)", archive.id, imported.id(), time, stored.sequence());
+        for (StoreOperation.Listing listing : current) {
+            Counters archive = insertEntry(listing.entry(), stored, imported.payload().length);
+            database.update(
+                    "INSERT INTO imported_ids VALUES (?, ?, ?, ?)", archive.id, listing.id(), time, stored.sequence());
+        }
     }
 
     private void insertRecord(SequencedOperation stored) throws SQLException {
@@ -97,7 +110,7 @@ final class ArchiveWriter {
         rewrite(
                 position,
                 old instanceof StoreOperation.Import imported
-                        ? new StoreOperation.Import(imported.entry(), imported.id(), imported.time(), replace.payload())
+                        ? new StoreOperation.Import(imported.listings(), imported.time(), replace.payload())
                         : new StoreOperation.Append(entries(old), replace.payload()));
     }
 
@@ -217,7 +230,8 @@ final class ArchiveWriter {
     }
 
     /** Returns the archive with this name if it contains the record at {@code position}, and otherwise null. */
-    private @Nullable Counters listing(ArchiveIdentifier name, RecordPosition position) throws SQLException {
+    @Nullable
+    Counters listing(ArchiveIdentifier name, RecordPosition position) throws SQLException {
         Counters archive = catalog.find(name);
         return archive != null
                         && database.number(
@@ -238,13 +252,21 @@ final class ArchiveWriter {
                 archive.id,
                 position.time(),
                 position.sequence());
-        if (operation instanceof StoreOperation.Import imported) {
-            database.update("DELETE FROM imported_ids WHERE archive = ? AND id = ?", archive.id, imported.id());
+        StoreOperation.Listing listing =
+                operation instanceof StoreOperation.Import imported ? imported.listingIn(archive.name) : null;
+        if (listing != null) {
+            database.update("DELETE FROM imported_ids WHERE archive = ? AND id = ?", archive.id, listing.id());
         }
         List<ArchiveEntry> others = new ArrayList<>(entries(operation));
         others.removeIf(entry -> entry.archive().equals(archive.name));
         if (others.isEmpty()) {
             database.update("DELETE FROM records WHERE sequence = ?", position.sequence());
+        } else if (operation instanceof StoreOperation.Import imported) {
+            rewrite(
+                    position,
+                    imported.with(imported.listings().stream()
+                            .filter(each -> others.contains(each.entry()))
+                            .toList()));
         } else {
             rewrite(position, new StoreOperation.Append(others, payload(operation)));
         }
@@ -277,7 +299,9 @@ final class ArchiveWriter {
 
     private static List<ArchiveEntry> entries(StoreOperation record) {
         return record instanceof StoreOperation.Import imported
-                ? List.of(imported.entry())
+                ? imported.listings().stream()
+                        .map(StoreOperation.Listing::entry)
+                        .toList()
                 : ((StoreOperation.Append) record).entries();
     }
 

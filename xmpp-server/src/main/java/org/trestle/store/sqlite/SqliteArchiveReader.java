@@ -198,10 +198,12 @@ final class SqliteArchiveReader {
 
     private ArchiveRecord record(ArchiveIdentifier archive, SequencedOperation stored) throws SQLException {
         StoreOperation operation = stored.decode();
-        if (operation instanceof StoreOperation.Import imported
-                && imported.entry().archive().equals(archive)) {
-            return new ArchiveRecord(
-                    imported.id(), stored.time(), imported.entry().peer(), imported.payload());
+        if (operation instanceof StoreOperation.Import imported) {
+            StoreOperation.Listing listing = imported.listingIn(archive);
+            if (listing != null) {
+                return new ArchiveRecord(
+                        listing.id(), stored.time(), listing.entry().peer(), imported.payload());
+            }
         }
         if (operation instanceof StoreOperation.Append append) {
             for (ArchiveEntry entry : append.entries()) {

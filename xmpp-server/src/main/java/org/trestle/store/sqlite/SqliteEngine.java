@@ -42,6 +42,7 @@ public final class SqliteEngine implements AutoCloseable {
     private final SqliteArchiveReader reader;
     private final ArchiveWriter writer;
     private final KeyValueTable keyed;
+    private final ArchiveExporter exporter;
     private boolean changed;
     private boolean deleted;
     private long freePages;
@@ -55,6 +56,7 @@ public final class SqliteEngine implements AutoCloseable {
         reader = new SqliteArchiveReader(database, catalog, new RecordIds(seed));
         writer = new ArchiveWriter(database, catalog, reader);
         keyed = new KeyValueTable(database);
+        exporter = new ArchiveExporter(database, writer, new RecordIds(seed));
         measure();
     }
 
@@ -248,6 +250,10 @@ public final class SqliteEngine implements AutoCloseable {
                 : operations.get(operations.size() - 1).sequence();
         return new OperationBatch(
                 operations, end, Math.max(progress.head, progress.sourceHead), progress.forgottenThrough);
+    }
+
+    public ArchiveExporter exporter() {
+        return exporter;
     }
 
     public ArchivePage query(ArchiveQuery query) throws SQLException {

@@ -32,13 +32,19 @@ final class OperationCodecTest {
             new StoreOperation.Delete("o", "k", true),
             new StoreOperation.DeleteOwner("o"),
             new StoreOperation.Clear(),
-            new StoreOperation.Notice("t", PAYLOAD));
+            new StoreOperation.Notice("t", PAYLOAD),
+            new StoreOperation.Import(
+                    List.of(
+                            new StoreOperation.Listing(ENTRY, "i"),
+                            new StoreOperation.Listing(new ArchiveEntry(new ArchiveIdentifier("p", "n"), "o"), "j")),
+                    3,
+                    PAYLOAD));
 
     @Test
     void theStoredFormNeverChanges() {
         assertEquals(
                 "0101016f016e017001ff 02016f016e01700169ac0201ff 03016f016e016901ff 04016f016e0169 05016f016e0102 0603 "
-                        + "07016f02c3a901ff 08016f016b01 09016f 0a 0b017401ff",
+                        + "07016f02c3a901ff 08016f016b01 09016f 0a 0b017401ff 0d02016f016e017001690170016e016f016a0301ff",
                 ALL.stream()
                         .map(OperationCodec::encode)
                         .map(HexFormat.of()::formatHex)

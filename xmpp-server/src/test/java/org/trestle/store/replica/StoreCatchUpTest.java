@@ -183,8 +183,17 @@ final class StoreCatchUpTest extends StoreFixture {
                 case 5 -> write.delete(archive.owner(), key);
                 case 6 -> write.deletePrefix(archive.owner(), key.substring(0, 2));
                 case 7, 8, 9, 10 -> write.put(archive.owner(), key, value);
-                case 11, 12 ->
-                    write.importRecord(new ArchiveEntry(archive, "p@x"), "id" + random.nextInt(), recent, value);
+                case 12 -> {
+                    String imported = "id" + random.nextInt();
+                    write.add(new StoreOperation.Import(
+                            List.of(
+                                    new StoreOperation.Listing(new ArchiveEntry(archive, other.owner()), imported),
+                                    new StoreOperation.Listing(
+                                            new ArchiveEntry(other, archive.owner()), imported + "b")),
+                            recent,
+                            value));
+                }
+                case 11 -> write.importRecord(new ArchiveEntry(archive, "p@x"), "id" + random.nextInt(), recent, value);
                 default ->
                     write.append(
                             List.of(new ArchiveEntry(archive, other.owner()), new ArchiveEntry(other, archive.owner())),

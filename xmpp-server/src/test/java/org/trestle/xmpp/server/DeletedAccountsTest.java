@@ -1,9 +1,8 @@
 package org.trestle.xmpp.server;
 
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import org.trestle.xmpp.stanza.Message;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -43,6 +42,7 @@ import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -175,7 +175,8 @@ final class DeletedAccountsTest extends RoomFixture {
         sendGroupchat(kim, "hello");
         List<String> ids = upTo(bob, stanza -> stanza instanceof Message).stream()
                 .filter(stanza -> String.valueOf(stanza.from()).endsWith("/" + resource))
-                .map(stanza -> stanza.child("occupant-id", "urn:xmpp:occupant-id:0").attribute("id"))
+                .map(stanza ->
+                        stanza.child("occupant-id", "urn:xmpp:occupant-id:0").attribute("id"))
                 .toList();
         assertEquals(List.of(ids.get(0), ids.get(0)), ids);
         return ids.get(0);

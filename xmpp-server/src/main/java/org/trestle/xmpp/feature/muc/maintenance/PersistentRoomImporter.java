@@ -1,7 +1,5 @@
 package org.trestle.xmpp.feature.muc.maintenance;
 
-import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
-import org.trestle.auth.accounts.AccountIdentity;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.HexFormat;
@@ -10,6 +8,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -21,6 +20,7 @@ import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomConfig;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
 import org.trestle.xmpp.feature.muc.model.RoomPrivacySettings;
+import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
 import org.trestle.xmpp.feature.muc.store.RoomArchive;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
@@ -94,7 +94,12 @@ public final class PersistentRoomImporter {
         RoomEvent.GroupMessage event = new RoomEvent.GroupMessage(
                 from instanceof FullJid occupant ? occupant.resource() : "",
                 "",
-                sender == null ? "" : OccupantIds.of(room.salt(), sender, AccountIdentity.of(tables, sender.bare().toString())),
+                sender == null
+                        ? ""
+                        : OccupantIds.of(
+                                room.salt(),
+                                sender,
+                                AccountIdentity.of(tables, sender.bare().toString())),
                 Objects.requireNonNullElse(message.id(), ""),
                 Objects.requireNonNullElse(message.lang(), ""),
                 MucElements.sanitizedContent(message),

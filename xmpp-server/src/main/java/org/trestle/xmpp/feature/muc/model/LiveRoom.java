@@ -105,7 +105,10 @@ public final class LiveRoom {
      */
     public String senderOccupantId(Room known, Occupant sender) {
         LastSender last = lastSender;
-        if (last == null || !last.jid.equals(sender.jid()) || last.identity != sender.identity() || !last.salt.equals(known.salt())) {
+        if (last == null
+                || !last.jid.equals(sender.jid())
+                || last.identity != sender.identity()
+                || !last.salt.equals(known.salt())) {
             last = new LastSender(known.salt(), sender.jid(), sender.identity(), known.occupantId(sender));
             lastSender = last;
         }

@@ -17,7 +17,14 @@ import org.trestle.xmpp.jid.Jid;
  * @param identity the {@link AccountIdentity} of the real JID when the session joined
  */
 public record Occupant(
-        String nick, boolean primary, Jid jid, String session, Role role, byte[] presence, long version, long identity) {
+        String nick,
+        boolean primary,
+        Jid jid,
+        String session,
+        Role role,
+        byte[] presence,
+        long version,
+        long identity) {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     /**
      * Separates the nickname from the session ID in the key of a secondary session. No nickname contains this
@@ -73,7 +80,14 @@ public record Occupant(
             byte[] presence = in.readNBytes(in.readInt());
             long identity = in.available() > 0 ? in.readLong() : AccountIdentity.NONE;
             return new Occupant(
-                    nick, separator < 0, jid, session, role == null ? Role.VISITOR : role, presence, row.version(), identity);
+                    nick,
+                    separator < 0,
+                    jid,
+                    session,
+                    role == null ? Role.VISITOR : role,
+                    presence,
+                    row.version(),
+                    identity);
         });
     }
 }

@@ -1,7 +1,6 @@
 package org.trestle.xmpp.feature.muc.occupantid;
 
 import java.nio.ByteBuffer;
-import org.trestle.auth.accounts.AccountIdentity;
 import java.nio.charset.StandardCharsets;
 import java.security.InvalidKeyException;
 import java.security.NoSuchAlgorithmException;
@@ -9,6 +8,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.Element;

@@ -157,7 +157,8 @@ public final class RoomPresenceHandler {
         store.put(
                 change,
                 live,
-                new Occupant(nick, first, from, session, role, presenceContent(live, presence), 0, store.identityOf(from)),
+                new Occupant(
+                        nick, first, from, session, role, presenceContent(live, presence), 0, store.identityOf(from)),
                 staleSession == null || !first ? Change.ABSENT : staleSession.version());
         if (staleSession != null && !first) {
             store.delete(change, live, staleSession);

@@ -1,7 +1,5 @@
 package org.trestle.xmpp.feature.muc.store;
 
-import org.trestle.xmpp.jid.Jid;
-import org.trestle.auth.accounts.AccountIdentity;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -18,6 +16,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
@@ -34,6 +33,7 @@ import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.model.RoomListener;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**

@@ -1,8 +1,8 @@
 package org.trestle.xmpp.feature.muc.store;
 
-import org.trestle.auth.accounts.AccountIdentity;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
@@ -34,7 +34,14 @@ public final class RoomRows {
 
     public static void addOccupant(Tables tables, BareJid room, String nick, Jid who, String presence) {
         Occupant occupant = new Occupant(
-                nick, true, who, "session of " + nick, Role.MODERATOR, presence.getBytes(StandardCharsets.UTF_8), 0, AccountIdentity.NONE);
+                nick,
+                true,
+                who,
+                "session of " + nick,
+                Role.MODERATOR,
+                presence.getBytes(StandardCharsets.UTF_8),
+                0,
+                AccountIdentity.NONE);
         tables.commit(Change.of()
                 .put(RoomStore.OCCUPANTS, room + "/" + nick, occupant.encode())
                 .build());

@@ -1,8 +1,5 @@
 package org.trestle.xmpp.feature.muc.store;
 
-import org.trestle.xmpp.feature.muc.model.Role;
-import org.trestle.xmpp.feature.muc.model.Occupant;
-import org.trestle.auth.accounts.AccountIdentity;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -15,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -23,6 +21,8 @@ import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.Role;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomConfig;
 import org.trestle.xmpp.feature.muc.model.RoomPrivacySettings;
@@ -71,7 +71,14 @@ final class RoomStoreTest {
             for (String name : List.of("alice", "alice", "bob", "alice")) {
                 for (long identity : new long[] {AccountIdentity.NONE, 7, AccountIdentity.NONE}) {
                     Occupant who = new Occupant(
-                            name, true, BareJid.of(name + "@trestle.test"), "s", Role.PARTICIPANT, new byte[0], 0, identity);
+                            name,
+                            true,
+                            BareJid.of(name + "@trestle.test"),
+                            "s",
+                            Role.PARTICIPANT,
+                            new byte[0],
+                            0,
+                            identity);
                     assertEquals(room.occupantId(who), live.senderOccupantId(room, who));
                 }
             }

@@ -1,0 +1,106 @@
+package org.trestle.store.sqlite;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.StoreOperation;
+import org.trestle.store.codec.OperationCodec;
+import org.trestle.store.codec.RecordIds;
+import org.trestle.store.codec.RecordPosition;
+import org.trestle.store.codec.SequencedOperation;
+
+/** Reads the records of all archives for a backup, in the order in which they were written. */
+public final class ArchiveExporter {
+    private static final int MAX_PAGE_RECORDS = 1_000;
+
+    private final SqliteDatabase database;
+    private final ArchiveWriter writer;
+    private final RecordIds ids;
+
+    /**
+     * Consecutive records, as the operations that recreate them with their IDs.
+     *
+     * @param through the sequence number after which the next page starts
+     * @param complete whether this is the last page
+     */
+    public record Page(List<StoreOperation.Import> records, long through, boolean complete) {}
+
+    ArchiveExporter(SqliteDatabase database, ArchiveWriter writer, RecordIds ids) {
+        this.database = database;
+        this.writer = writer;
+        this.ids = ids;
+    }
+
+    /** Returns the records whose sequence numbers follow {@code after}. */
+    public Page pageAfter(long after) throws SQLException {
+        List<SequencedOperation> rows = new ArrayList<>();
+        long[] bytes = {0};
+        database.visit(
+                "SELECT " + StoreOperationRowReader.COLUMNS
+                        + " FROM records WHERE sequence > ? ORDER BY sequence LIMIT " + MAX_PAGE_RECORDS,
+                row -> {
+                    SequencedOperation stored = StoreOperationRowReader.verified(row);
+                    rows.add(stored);
+                    bytes[0] += stored.body().length;
+                    return bytes[0] < ArchivePage.MAX_BYTES;
+                },
+                after);
+        List<StoreOperation.Import> records = new ArrayList<>();
+        long through = after;
+        for (SequencedOperation stored : rows) {
+            through = stored.sequence();
+            RecordPosition position = new RecordPosition(stored.time(), stored.sequence());
+            StoreOperation.Import record = withIds(stored.decode(), position);
+            List<StoreOperation.Listing> listed = new ArrayList<>();
+            for (StoreOperation.Listing listing : record.listings()) {
+                // The records of a deleted archive stay in the file until the background purge reaches them.
+                if (!writer.hasDetached() || writer.listing(listing.entry().archive(), position) != null) {
+                    listed.add(listing);
+                }
+            }
+            if (!listed.isEmpty()) {
+                records.add(record.with(listed));
+            }
+        }
+        return new Page(records, through, rows.size() < MAX_PAGE_RECORDS && bytes[0] < ArchivePage.MAX_BYTES);
+    }
+
+    private StoreOperation.Import withIds(StoreOperation operation, RecordPosition position) {
+        if (operation instanceof StoreOperation.Import imported) {
+            return new StoreOperation.Import(imported.listings(), position.time(), imported.payload());
+        }
+        StoreOperation.Append append = (StoreOperation.Append) operation;
+        return new StoreOperation.Import(
+                append.entries().stream()
+                        .map(entry -> new StoreOperation.Listing(entry, ids.id(entry.archive(), position)))
+                        .toList(),
+                position.time(),
+                append.payload());
+    }
+
+    /**
+     * Returns those of {@code owners} whose data was deleted at or after a time, as far as the list of past deletions
+     * reaches back. Scans that list.
+     */
+    public Set<String> deletedSince(long time, Set<String> owners) throws SQLException {
+        byte[] type = Arrays.copyOf(OperationCodec.encode(new StoreOperation.DeleteOwner("")), 1);
+        Set<String> deleted = new HashSet<>();
+        database.visit(
+                "SELECT " + StoreOperationRowReader.COLUMNS
+                        + " FROM deletions WHERE time >= ? AND substr(body, 1, 1) = ?",
+                row -> {
+                    if (StoreOperationRowReader.verified(row).decode() instanceof StoreOperation.DeleteOwner deletion
+                            && owners.contains(deletion.owner())) {
+                        deleted.add(deletion.owner());
+                    }
+                    return true;
+                },
+                time,
+                type);
+        return deleted;
+    }
+}
