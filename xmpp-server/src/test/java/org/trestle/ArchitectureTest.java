@@ -34,6 +34,7 @@ final class ArchitectureTest {
                 .neverSleeps()
                 .neverBlocks("org.trestle.node..")
                 .hasNoSynchronizedMethods()
+                .usesNoDefaultExecutors()
                 .confines("org.trestle.cluster.raft..", "org.trestle.cluster..", "org.trestle.node..")
                 .keepsOut("org.trestle.node..", "org.trestle.xmpp..", "org.trestle.net..")
                 .keepsOut("org.trestle.xmpp..", "org.trestle.net..")

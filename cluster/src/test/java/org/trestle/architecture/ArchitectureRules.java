@@ -3,6 +3,8 @@ package org.trestle.architecture;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.AccessTarget;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
@@ -10,6 +12,8 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 
 /** The architecture rules that apply to every module. */
@@ -78,6 +82,30 @@ public final class ArchitectureRules {
      */
     public ArchitectureRules hasNoSynchronizedMethods() {
         return holds(ArchRuleDefinition.noMethods().should().haveModifier(JavaModifier.SYNCHRONIZED));
+    }
+
+    /**
+     * Checks that no class runs work on one of the JDK's default executors. They have no bound on their queues, and on two
+     * processors {@link CompletableFuture} starts a thread for each task.
+     */
+    public ArchitectureRules usesNoDefaultExecutors() {
+        return holds(noClasses()
+                .should()
+                .accessTargetWhere(DescribedPredicate.describe(
+                        "a default executor runs the work", access -> usesDefaultExecutor(access.getTarget()))));
+    }
+
+    private static boolean usesDefaultExecutor(AccessTarget target) {
+        if (!(target instanceof AccessTarget.CodeUnitAccessTarget method)
+                || !method.getOwner().getPackageName().startsWith("java.")) {
+            return false;
+        }
+        String name = method.getName();
+        if (method.getOwner().isAssignableTo(CompletionStage.class)
+                && (name.endsWith("Async") || name.equals("delayedExecutor"))) {
+            return method.getRawParameterTypes().stream().noneMatch(type -> type.isEquivalentTo(Executor.class));
+        }
+        return name.matches("defaultExecutor|commonPool|parallel([A-Z].*)?|newCachedThreadPool|newWorkStealingPool");
     }
 
     /** Checks that classes in {@code from} do not depend on {@code to}. */

@@ -12,6 +12,7 @@ final class ArchitectureTest {
                 .neverSleeps()
                 .neverBlocks()
                 .hasNoSynchronizedMethods()
+                .usesNoDefaultExecutors()
                 .confines("io.atomix..", "org.trestle.cluster.raft..")
                 .confines("org.trestle.cluster.raft..", "org.trestle.cluster.raft..")
                 .keepsOut("org.trestle.auth..", "org.trestle.cluster..")

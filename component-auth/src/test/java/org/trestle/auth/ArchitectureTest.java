@@ -12,6 +12,7 @@ final class ArchitectureTest {
                 .neverSleeps()
                 .neverBlocks()
                 .hasNoSynchronizedMethods()
+                .usesNoDefaultExecutors()
                 .keepsOut("io.netty..", "org.trestle.auth..")
                 .keepsOut("org.trestle.cluster.raft..", "org.trestle.auth..")
                 .keepsOut("org.trestle.cluster.state..", "org.trestle.auth..")

@@ -12,6 +12,7 @@ final class ArchitectureTest {
                 .neverSleeps()
                 .neverBlocks()
                 .hasNoSynchronizedMethods()
+                .usesNoDefaultExecutors()
                 .keepsOut("org.trestle.cluster..", "org.trestle.turn..")
                 .keepsOut("org.trestle.xmpp..", "org.trestle.turn..");
     }

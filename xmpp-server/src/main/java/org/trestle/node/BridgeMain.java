@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.BoundedExecutors;
 import org.trestle.node.bridge.BridgeConfig;
 import org.trestle.node.bridge.BridgeService;
 import org.trestle.node.config.ConfigFile;
@@ -85,7 +86,7 @@ public final class BridgeMain {
                             stopped.countDown();
                         },
                         "stop"));
-        bridge.start().thenRunAsync(SystemdNotifier::ready);
+        bridge.start().thenRunAsync(SystemdNotifier::ready, BoundedExecutors.create("systemd-notify", 1, 1));
         stopped.await();
     }
 }

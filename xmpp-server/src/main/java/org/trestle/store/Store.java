@@ -1,6 +1,7 @@
 package org.trestle.store;
 
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.trestle.cluster.api.ListenerRegistration;
 
 /**
@@ -8,7 +9,7 @@ import org.trestle.cluster.api.ListenerRegistration;
  * complete on a thread of the store, so callbacks must be short or move to another executor. Failed reads complete with
  * a {@link StoreException}.
  */
-public interface Store {
+public interface Store extends StoreReader {
 
     /**
      * Returns whether every member has a store (feature level 5). Features that need the store are advertised only
@@ -19,11 +20,18 @@ public interface Store {
     /** Starts a write. */
     StoreWrite write();
 
-    /** Reads one page of an archive. */
-    CompletionStage<ArchivePage> query(ArchiveQuery query);
-
-    /** Reads keyed records of one owner. */
-    CompletionStage<KeyValueQueryResult> read(KeyValueQuery query);
+    /**
+     * Runs the reads of one request, and charges them to its requester. Every read that a peer can cause must go through
+     * this method; the store's own {@link #query} and {@link #read} are charged to the server.
+     *
+     * <p>The reads take turns with those of other principals, and fail once the requester has abandoned them. All keyed
+     * records that the request has read, and its latest page of an archive, count against the principal's share of memory
+     * until the returned stage completes.
+     */
+    default <T> CompletionStage<T> readFor(
+            StoreRequester requester, Function<StoreReader, CompletionStage<T>> request) {
+        return request.apply(this);
+    }
 
     /** Registers a listener for the writes that this node applies from now on. */
     ListenerRegistration listen(StoreListener listener);

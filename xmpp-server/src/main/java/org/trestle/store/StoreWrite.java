@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.Principal;
 
 /**
  * Collects store operations that take effect atomically and in order, together with the replicated table writes of one
@@ -32,10 +33,10 @@ public interface StoreWrite {
     StoreWrite ifUnchanged(KeyValueQueryResult page);
 
     /**
-     * Counts the message that this write archives towards the daily limit of the account that sent it. The write is
-     * refused if the account has reached that limit.
+     * Charges the message that this write archives to the principal that sent it. The write is refused if the principal
+     * has reached its daily limit, or if the remaining space is reserved for accounts.
      */
-    StoreWrite sentBy(String account);
+    StoreWrite sentBy(Principal principal);
 
     /**
      * Adds this write's operations to a change. Several writes may be added to one change, but at most one of them may

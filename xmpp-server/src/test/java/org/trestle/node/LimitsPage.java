@@ -35,7 +35,7 @@ final class LimitsPage {
                 - A [budget](#budgets) limits what is held at one time. A principal may hold as much as is still free for its class, so the
                   largest consumer is refused first. Budgets that cannot refuse *shed* their largest consumer: they end or disconnect it.
                 - A [rate limit](#rates) allows a burst and then a steady rate. An attempt that may fail is counted before it is checked.
-                - The store's queue serves principals in turn, by the time that their reads have taken, and drops the reads of closed sessions.
+                - The store gives each class an equal share of its time, serves a class's principals in turn, and drops the reads of closed sessions.
                 """);
         page.section("Budgets").text("""
                 Each budget has the metrics `budget_used`, `budget_limit` and `budget_refused_total`, with its name in the label `budget`. The

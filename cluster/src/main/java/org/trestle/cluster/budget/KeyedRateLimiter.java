@@ -81,7 +81,8 @@ public final class KeyedRateLimiter {
 
     /**
      * Returns a new limiter with the same limit per principal, in which each class {@linkplain
-     * PrincipalClass#hasFreeIdentities with free identities} also has this total.
+     * PrincipalClass#hasFreeIdentities with free identities} also has this total. As the total runs out, the largest
+     * consumers are refused first: a principal is refused once it has used more than remains of the total.
      */
     public KeyedRateLimiter withClassTotal(RateLimit total) {
         return new KeyedRateLimiter(limit, maxKeys, nanoTime, new KeyedRateLimiter(total, nanoTime));
@@ -95,6 +96,9 @@ public final class KeyedRateLimiter {
 
     /** Takes {@code amount} units. Returns false, and takes nothing, if any of the principal's buckets has too few. */
     public boolean tryAcquire(Principal principal, long amount) {
+        if (exceedsShareOfTotal(principal)) {
+            return false;
+        }
         List<String> payers = principal.payers();
         int charged = 0;
         while (charged < payers.size() && tryAcquire(payers.get(charged), amount)) {
@@ -141,6 +145,27 @@ public final class KeyedRateLimiter {
             delay = Math.max(delay, delayNanos(payers.get(i)));
         }
         return delay;
+    }
+
+    /** Returns whether work that is {@linkplain #charge(Principal, long) charged afterwards} must be refused. */
+    public boolean isExhausted(Principal principal) {
+        return delayNanos(principal) > 0 || exceedsShareOfTotal(principal);
+    }
+
+    private boolean exceedsShareOfTotal(Principal principal) {
+        KeyedRateLimiter totals = totalsOf(principal);
+        if (totals == null) {
+            return false;
+        }
+        double remaining =
+                totals.limit.burst() - totals.usedNanos(principal.type().name()) / totals.nanosPerUnit;
+        List<String> payers = principal.payers();
+        for (int i = 0; i < payers.size(); i++) {
+            if (usedNanos(payers.get(i)) / nanosPerUnit > remaining) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private @Nullable KeyedRateLimiter totalsOf(Principal principal) {

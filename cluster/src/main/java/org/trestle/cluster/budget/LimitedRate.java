@@ -30,6 +30,18 @@ public enum LimitedRate {
     // Calls and the join page.
 
     // The store and federation.
+    STORE_READ_BYTES(
+            new RateLimit(16L << 20, Duration.ofSeconds(2)),
+            "Data that the requests of a principal load from the store; a read counts as at least 4 KiB. Each class of free identities may load twice as much.",
+            "The principal's next read waits."),
+    ARCHIVED_BYTES(
+            new RateLimit(256L << 20, Duration.ofDays(1)),
+            "Messages that a local principal adds to archives: a quarter of the archive quota, and at least 16 MiB. Anonymous users and guests may each add four times as much in total. Imports are not counted.",
+            "Messages that would be archived are refused with `policy-violation`."),
+    REPLACED_ITEM_BYTES(
+            new RateLimit(16L << 20, Duration.ofDays(1)),
+            "Items of one account that are replaced or deleted, up to the profile quota. Each counts as its address plus 128 bytes, because the nodes record a deletion for 30 days.",
+            "Publications are refused with `policy-violation`. Items can still be deleted."),
 
     // The log.
     PEER_LOG_LINES(

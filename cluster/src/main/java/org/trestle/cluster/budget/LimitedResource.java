@@ -44,6 +44,17 @@ public enum LimitedResource {
             "stanzas in flight to other nodes",
             "check the network between the nodes, or " + Remedy.MORE_HEAP),
 
+    // Budgets for the store.
+    STORE(
+            Unit.BYTES,
+            "the store on disk",
+            "free disk space, or raise the total or shorten the retention with \"xmpp store limits\""),
+    STORE_READS(Unit.BYTES, "data that requests have loaded from the store", Remedy.MORE_HEAP),
+    ROOM_ARCHIVE_QUERIES(
+            Unit.BYTES,
+            "queries that await the archives of rooms",
+            "check the disks of the nodes, or " + Remedy.MORE_HEAP),
+
     // Budgets for federation with other XMPP servers.
     FEDERATION_QUEUES(
             Unit.BYTES,

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,6 +17,7 @@ import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.cluster.budget.BoundedExecutors;
 import org.trestle.cluster.disk.DurableFiles;
 
 /**
@@ -23,6 +25,9 @@ import org.trestle.cluster.disk.DurableFiles;
  * is stored in one file, readable only by its owner, until the node has committed it to its new stand-alone log.
  */
 final class TableExportFile {
+    /** Reads the file, which the thread that completes a commit must not do. */
+    private static final Executor READER = BoundedExecutors.create("table-import", 1, 64);
+
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** The logger name differs from the class name, so that operators' existing log filters keep working. */
@@ -124,7 +129,7 @@ final class TableExportFile {
                 return CompletableFuture.completedFuture(null);
             }
             try {
-                return tables.commit(chunk(tables)).thenComposeAsync(outcome -> into(tables));
+                return tables.commit(chunk(tables)).thenComposeAsync(outcome -> into(tables), READER);
             } catch (IOException damaged) {
                 return CompletableFuture.failedFuture(damaged);
             }

@@ -71,6 +71,18 @@ final class KeyedRateLimiterTest {
     }
 
     @Test
+    void aClassTotalRefusesItsLargestConsumersFirst() {
+        KeyedRateLimiter classes = limiter.withClassTotal(TEN_PER_SECOND.times(4));
+        for (int round = 0; round < 10; round++) {
+            for (int network = 0; network < 6; network++) {
+                classes.tryAcquire(Principal.anonymous("a@x", "net" + network), 1);
+            }
+        }
+        assertTrue(classes.isExhausted(Principal.anonymous("a@x", "net0")));
+        assertTrue(classes.tryAcquire(Principal.anonymous("a@x", "small"), 2));
+    }
+
+    @Test
     void debtDelaysTheCaller() {
         Principal remote = Principal.remote("u@a.example.org", "a.example.org");
         limiter.charge(remote, 10);

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
@@ -17,9 +18,13 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.BoundedExecutors;
 
 /** Creates accounts in batches from the credentials of another server, and reads credentials for an export. Thread-safe. */
 public final class AccountImportExport {
+    /** Derives the keys from the passwords of a batch, on all processors. */
+    private static final Executor KEY_DERIVATION =
+            BoundedExecutors.create("account-import", Runtime.getRuntime().availableProcessors(), 65_536);
 
     /** The maximum number of accounts in one call of {@link #create}, which writes them in one log entry. */
     public static final int MAX_BATCH_ACCOUNTS = 200;
@@ -90,7 +95,12 @@ public final class AccountImportExport {
         if (entries.size() > MAX_BATCH_ACCOUNTS) {
             throw new IllegalArgumentException("a batch has at most " + MAX_BATCH_ACCOUNTS + " accounts");
         }
-        return write(entries.parallelStream().map(entry -> check(entry, true)).toList(), 1);
+        var checks = entries.stream()
+                .map(entry -> BoundedExecutors.supply(KEY_DERIVATION, () -> check(entry, true)))
+                .toList();
+        return CompletableFuture.allOf(checks.toArray(CompletableFuture<?>[]::new))
+                .thenCompose(done -> write(
+                        checks.stream().map(checked -> checked.getNow(null)).toList(), 1));
     }
 
     /** Returns an account's keys, even if it is disabled. The list is empty if it has no local password or does not exist. */

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -17,6 +18,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.BoundedExecutors;
 import org.trestle.node.settings.LocalDnsSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.xbill.DNS.AAAARecord;
@@ -39,6 +41,9 @@ import org.xbill.DNS.lookup.LookupSession;
  * only {@link #addresses} blocks.
  */
 public final class DnsResolver {
+    /** Handles replies and timeouts. The library would otherwise use the common pool. */
+    private static final Executor REPLIES = BoundedExecutors.create("dns-replies", 2, 65_536);
+
     private static final Logger log = LoggerFactory.getLogger(DnsResolver.class);
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration LOOKUP_TIMEOUT = Duration.ofMillis(2500);
@@ -140,7 +145,7 @@ public final class DnsResolver {
         Message queryMessage = Message.newQuery(Record.newRecord(name, type, DClass.IN));
         return clientFactory
                 .apply(server)
-                .sendAsync(queryMessage)
+                .sendAsync(queryMessage, REPLIES)
                 .thenApply(answer -> DnsReply.of(server, type, answer))
                 .exceptionally(nothing -> DnsReply.silent(server));
     }

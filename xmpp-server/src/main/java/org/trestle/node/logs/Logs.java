@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.BoundedExecutors;
 import org.trestle.node.config.NodeConfig;
 
 /** Applies the configured log level and format, and installs the rate limit. Everything else is in {@code conf/logback.xml}. */
@@ -44,7 +45,10 @@ public final class Logs {
                 && limiters(context).findAny().isEmpty()) {
             LogLimiter limiter = new LogLimiter(
                     System::nanoTime,
-                    CompletableFuture.delayedExecutor(LogLimiter.REPORT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
+                    CompletableFuture.delayedExecutor(
+                            LogLimiter.REPORT_INTERVAL.toMillis(),
+                            TimeUnit.MILLISECONDS,
+                            BoundedExecutors.create("log-limiter", 1, 16)));
             limiter.start();
             context.addTurboFilter(limiter);
         }

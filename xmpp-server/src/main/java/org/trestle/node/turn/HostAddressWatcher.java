@@ -4,10 +4,12 @@ import java.net.InetAddress;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.BoundedExecutors;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -15,6 +17,8 @@ import org.trestle.node.shell.ConsoleException;
  * later, for example through IP failover. Thread-safe.
  */
 final class HostAddressWatcher {
+    private static final Executor POLLER = BoundedExecutors.create("host-addresses", 1, 1_024);
+
     private static final Logger log = LoggerFactory.getLogger(HostAddressWatcher.class);
     private static final long POLL_INTERVAL_SECONDS = 10;
 
@@ -63,7 +67,7 @@ final class HostAddressWatcher {
     }
 
     private void scheduleNext() {
-        CompletableFuture.delayedExecutor(POLL_INTERVAL_SECONDS, TimeUnit.SECONDS)
+        CompletableFuture.delayedExecutor(POLL_INTERVAL_SECONDS, TimeUnit.SECONDS, POLLER)
                 .execute(() -> {
                     if (!stopped) {
                         poll();

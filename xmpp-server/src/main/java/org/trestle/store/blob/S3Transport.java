@@ -12,10 +12,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.BoundedExecutors;
 
 /**
  * Sends the requests that the S3 library has signed. Unlike the library's own transport, it streams the request body,
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 record S3Transport(@Nullable SSLSocketFactory tls, @Nullable InputStream body, long bodyBytes) implements HttpClient {
     private static final int BUFFER_BYTES = 64 * 1024;
+    private static final Executor DISCONNECTOR = BoundedExecutors.create("s3-disconnect", 4, 65_536);
 
     @Override
     public ResponseInputStream request(
@@ -77,7 +80,7 @@ record S3Transport(@Nullable SSLSocketFactory tls, @Nullable InputStream body, l
                     new CompletableFuture<Boolean>().completeOnTimeout(true, timeoutMillis, TimeUnit.MILLISECONDS);
             stalled.thenAccept(timedOut -> {
                 if (timedOut) {
-                    CompletableFuture.runAsync(connection::disconnect);
+                    CompletableFuture.runAsync(connection::disconnect, DISCONNECTOR);
                 }
             });
             try {

@@ -22,6 +22,8 @@ import org.trestle.store.KeyValueQueryResult;
 import org.trestle.store.Store;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreListener;
+import org.trestle.store.StoreReader;
+import org.trestle.store.StoreRequester;
 import org.trestle.store.StoreWrite;
 import org.trestle.store.sqlite.StorageUsageTotals;
 
@@ -40,8 +42,8 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     private final StoreMaintenance maintenance;
     private final StoreMeters meters;
     private final ListenerRegistration limitChanges;
-    private final DailyUsageTracker deletionUsage = new DailyUsageTracker();
-    private final DailyUsageTracker senderUsage = new DailyUsageTracker();
+    private final WriteQuotas quotas;
+    private final ReadAccounting reads;
     private volatile ExternalArchiveStorage tier = ExternalArchiveStorage.NONE;
 
     /**
@@ -57,6 +59,8 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         admission = new StoreDiskSpaceGuard(cluster, worker::health);
         catchUp = new StoreCatchUp(worker, rpc, timers);
         meters = new StoreMeters(worker, registry);
+        quotas = new WriteQuotas(this, timers, registry);
+        reads = new ReadAccounting(this, timers, registry);
         maintenance = new StoreMaintenance(
                 this, cluster, worker, admission, timers, new BackgroundTaskHealth("store-maintenance", registry));
         limitChanges = cluster.tables().watch(StoreLimits.TABLE, (before, after) -> maintenance.limitsChanged());
@@ -95,7 +99,16 @@ public final class ReplicatedStore implements Store, AutoCloseable {
 
     @Override
     public CompletionStage<ArchivePage> query(ArchiveQuery query) {
-        return tier.query(query, this::queryCopies);
+        return query(StoreRequester.SERVER, query);
+    }
+
+    CompletionStage<ArchivePage> query(StoreRequester requester, ArchiveQuery query) {
+        return tier.query(query, part -> queryCopies(requester, part));
+    }
+
+    @Override
+    public <T> CompletionStage<T> readFor(StoreRequester requester, Function<StoreReader, CompletionStage<T>> request) {
+        return reads.run(requester, request);
     }
 
     /** Sets the external database that holds the archive records which were removed from the nodes' disks. */
@@ -122,10 +135,11 @@ public final class ReplicatedStore implements Store, AutoCloseable {
                 .thenCompose(local -> tier.totals(owner, local));
     }
 
-    private CompletionStage<ArchivePage> queryCopies(ArchiveQuery query) {
+    private CompletionStage<ArchivePage> queryCopies(StoreRequester requester, ArchiveQuery query) {
         LatestStoreWritePosition head = head();
         if (head != null) {
-            return readAnywhere(head, copy -> copy.completeEngine().query(query), at -> rpc.query(at, query));
+            return readAnywhere(
+                    requester, head, copy -> copy.completeEngine().query(query), at -> rpc.query(at, query));
         }
         boolean namesRecord = query.afterId() != null
                 || query.beforeId() != null
@@ -139,6 +153,10 @@ public final class ReplicatedStore implements Store, AutoCloseable {
 
     @Override
     public CompletionStage<KeyValueQueryResult> read(KeyValueQuery query) {
+        return read(StoreRequester.SERVER, query);
+    }
+
+    CompletionStage<KeyValueQueryResult> read(StoreRequester requester, KeyValueQuery query) {
         // Read the version of the owner's records before the position of the last applied operation. The read waits for
         // that position, so the returned records are at least as new as the version that is returned with them.
         long version = OptimisticLockVersions.current(cluster.tables(), query.owner());
@@ -147,21 +165,24 @@ public final class ReplicatedStore implements Store, AutoCloseable {
             return CompletableFuture.completedFuture(
                     new KeyValueQueryResult(query.owner(), version, 0, List.of(), true));
         }
-        return readAnywhere(head, copy -> copy.completeEngine().read(query), at -> rpc.read(at, query))
+        return readAnywhere(requester, head, copy -> copy.completeEngine().read(query), at -> rpc.read(at, query))
                 .thenApply(page -> new KeyValueQueryResult(
                         page.owner(), version, page.ownerBytes(), page.records(), page.complete()));
     }
 
     private <T> CompletionStage<T> readAnywhere(
+            StoreRequester requester,
             LatestStoreWritePosition head,
             StoreTask<T> local,
             Function<LatestStoreWritePosition, CompletionStage<T>> remote) {
         return meters.timeRead(
-                worker.submit(head.history(), head.sequence(), local).exceptionallyCompose(failure -> {
-                    // Forward the failed read to another node, except in two cases. If the record does not exist,
-                    // another node would give the same answer. If this node's replica is complete but overloaded,
+                worker.submit(requester, head.history(), head.sequence(), local).exceptionallyCompose(failure -> {
+                    // Forward the failed read to another node, unless it was abandoned. If the record does not exist,
+                    // another node would give the same answer, and if this node's replica is complete but overloaded,
                     // forwarding would spread the overload.
-                    if (StoreRpc.isNotFound(failure) || (worker.health().isComplete() && worker.isBusy())) {
+                    if (StoreRpc.isNotFound(failure)
+                            || requester.abandoned().getAsBoolean()
+                            || (worker.health().isComplete() && worker.isBusy())) {
                         return CompletableFuture.failedFuture(failure);
                     }
                     meters.forwarded();
@@ -247,14 +268,8 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         return cluster.tables();
     }
 
-    /** Returns the bytes that each owner has added to the list of past deletions today. */
-    DailyUsageTracker deletionUsage() {
-        return deletionUsage;
-    }
-
-    /** Returns the bytes that each sender has added to archives today. */
-    DailyUsageTracker senderUsage() {
-        return senderUsage;
+    WriteQuotas quotas() {
+        return quotas;
     }
 
     long now() {

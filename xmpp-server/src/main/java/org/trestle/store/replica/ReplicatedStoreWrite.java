@@ -12,6 +12,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.store.KeyValueQueryResult;
 import org.trestle.store.KeyValueRecord;
 import org.trestle.store.StoreException;
@@ -30,7 +31,7 @@ final class ReplicatedStoreWrite implements StoreWrite {
     private final ReplicatedStore store;
     private final List<StoreOperation> operations = new ArrayList<>(2);
     private final List<KeyValueQueryResult> pages = new ArrayList<>();
-    private @Nullable String sender;
+    private @Nullable Principal sender;
     private boolean restoring;
 
     ReplicatedStoreWrite(ReplicatedStore store) {
@@ -56,8 +57,8 @@ final class ReplicatedStoreWrite implements StoreWrite {
     }
 
     @Override
-    public StoreWrite sentBy(String account) {
-        sender = account;
+    public StoreWrite sentBy(Principal principal) {
+        sender = principal;
         return this;
     }
 
@@ -111,44 +112,13 @@ final class ReplicatedStoreWrite implements StoreWrite {
         }
         long now = store.now();
         if (sender != null) {
-            chargeSender(sender, messageBytes, now);
+            store.quotas().chargeMessage(sender, messageBytes);
         }
         if (!pages.isEmpty()) {
-            chargeDeletions(pages.get(0).owner(), deletionBytes, grows || (puts && deletionBytes > 0), now);
+            store.quotas().chargeDeletions(pages.get(0).owner(), deletionBytes, grows || (puts && deletionBytes > 0));
         }
         versions.forEach((key, expected) -> change.put(LatestStoreWritePosition.TABLE, key, EMPTY, expected));
         records.forEach(record -> change.record(record, now));
-    }
-
-    /** Enforces a sender's daily limit, which slows the rate at which one account can displace the history of others. */
-    private void chargeSender(String account, long bytes, long now) {
-        long limit = store.limits().dailySenderBytes();
-        if (store.senderUsage().used(account, now) >= limit) {
-            throw store.refused(
-                    Reason.QUOTA,
-                    "this account has reached its daily limit of " + ReplicatedStateMemoryUsage.mebibytes(limit)
-                            + " of archived messages; try again after 00:00 UTC");
-        }
-        store.senderUsage().add(account, bytes, now);
-    }
-
-    /**
-     * Enforces the daily limit on an owner's deletions. Every node keeps each deletion for
-     * {@link StoreMaintenance#DELETION_RETENTION}, outside the owner's quota, so replacing a record in a loop would
-     * otherwise fill the disks.
-     *
-     * @param refusable whether the write adds data. A write that only deletes is counted, but never refused
-     */
-    private void chargeDeletions(String owner, long bytes, boolean refusable, long now) {
-        if (refusable
-                && store.deletionUsage().used(owner, now) >= store.limits().keyedBytes()) {
-            throw store.refused(
-                    Reason.QUOTA,
-                    "too many items of " + owner + " have been replaced or deleted today; try again after 00:00 UTC");
-        }
-        if (bytes > 0) {
-            store.deletionUsage().add(owner, bytes, now);
-        }
     }
 
     /**

@@ -3,9 +3,7 @@ package org.trestle.store.replica;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +17,7 @@ import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;
+import org.trestle.store.StoreRequester;
 import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.SequencedOperation;
 
@@ -51,7 +50,10 @@ final class StoreWorker {
     private static final byte[] EMPTY_NOTICE = OperationCodec.encode(new StoreOperation.Notice("", new byte[0]));
 
     private static final long POLL_MILLIS = 250;
-    private static final int TASKS_PER_ROUND = 32;
+
+    /** The tasks of a round are chosen together, so a task that arrives meanwhile waits for all of them. */
+    private static final int TASKS_PER_ROUND = 4;
+
     private static final int OPERATION_OVERHEAD_BYTES = 64;
     private static final long DISK_CHECK_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -70,7 +72,12 @@ final class StoreWorker {
      * @param sequence the task may run once this node has received all operations up to this number
      */
     private record QueuedTask<T>(
-            long history, long sequence, long deadline, StoreTask<T> task, CompletableFuture<T> result) {}
+            StoreRequester requester,
+            long history,
+            long sequence,
+            long deadline,
+            StoreTask<T> task,
+            CompletableFuture<T> result) {}
 
     private final StoreFiles files;
     private final LocalStoreReplica copy;
@@ -80,7 +87,7 @@ final class StoreWorker {
     private final Condition hasRoom = lock.newCondition();
 
     // The fields below are guarded by "lock".
-    private final ArrayDeque<QueuedTask<?>> tasks = new ArrayDeque<>();
+    private final FairTaskQueue<QueuedTask<?>> tasks = new FairTaskQueue<>(MAX_QUEUED_TASKS);
     private List<SequencedOperation> queue = new ArrayList<>();
     private @Nullable Thread thread;
     private boolean sleeping;
@@ -123,11 +130,11 @@ final class StoreWorker {
         return operations.sum();
     }
 
-    /** Returns whether the task queue is at least half full, so that new tasks are or may soon be refused. */
+    /** Returns whether the task queue is so long that new tasks are or may soon be refused. */
     boolean isBusy() {
         lock.lock();
         try {
-            return tasks.size() >= MAX_QUEUED_TASKS / 2;
+            return tasks.size() >= MAX_QUEUED_TASKS / 8;
         } finally {
             lock.unlock();
         }
@@ -218,16 +225,24 @@ final class StoreWorker {
      * the result completes with a {@link StoreException}.
      */
     <T> CompletableFuture<T> submit(long history, long sequence, StoreTask<T> task) {
+        return submit(StoreRequester.SERVER, history, sequence, task);
+    }
+
+    /** Like {@link #submit(long, long, StoreTask)}, for a task that takes turns with those of other principals. */
+    <T> CompletableFuture<T> submit(StoreRequester requester, long history, long sequence, StoreTask<T> task) {
         CompletableFuture<T> result = new CompletableFuture<>();
         lock.lock();
         try {
             // Internal tasks, which have the sequence number 0, are exempt from the queue limit. There are only a few
             // of them.
-            if (closed || (tasks.size() >= MAX_QUEUED_TASKS && sequence > 0)) {
+            if (closed || (sequence > 0 && !tasks.admits(requester.principal()))) {
                 return CompletableFuture.failedFuture(
                         unavailable(closed ? "the node is stopping" : "the store is busy"));
             }
-            tasks.add(new QueuedTask<>(history, sequence, System.nanoTime() + TASK_TIMEOUT_NANOS, task, result));
+            tasks.add(
+                    requester.principal(),
+                    new QueuedTask<>(
+                            requester, history, sequence, System.nanoTime() + TASK_TIMEOUT_NANOS, task, result));
             wakeUp();
         } finally {
             lock.unlock();
@@ -297,7 +312,7 @@ final class StoreWorker {
                 copy.maintain();
             }
         }
-        ready.forEach(this::execute);
+        ready.forEach(this::serve);
         late.forEach(
                 task -> task.result.completeExceptionally(unavailable("this node has not applied the latest writes")));
         return !stop;
@@ -319,27 +334,50 @@ final class StoreWorker {
     private void selectTasks(
             @Nullable LatestStoreWritePosition head, List<QueuedTask<?>> ready, List<QueuedTask<?>> late) {
         long now = System.nanoTime();
-        Iterator<QueuedTask<?>> queued = tasks.iterator();
-        while (queued.hasNext() && ready.size() < TASKS_PER_ROUND) {
-            QueuedTask<?> task = queued.next();
+        List<QueuedTask<?>> early = new ArrayList<>(0);
+        while (ready.size() < TASKS_PER_ROUND) {
+            QueuedTask<?> task = tasks.poll();
+            if (task == null) {
+                break;
+            }
             if (head != null && head.history() == task.history && head.sequence() >= task.sequence) {
                 ready.add(task);
-                queued.remove();
-            } else if (now - task.deadline > 0) {
-                late.add(task);
-                queued.remove();
+            } else {
+                (now - task.deadline > 0 ? late : early).add(task);
             }
         }
-        signalled = queued.hasNext();
+        signalled = !tasks.isEmpty();
+        putBack(early);
+    }
+
+    private void putBack(List<QueuedTask<?>> selected) {
+        while (!selected.isEmpty()) {
+            QueuedTask<?> task = selected.remove(selected.size() - 1);
+            tasks.addFirst(task.requester.principal(), task);
+        }
     }
 
     private void requeue(List<QueuedTask<?>> ready) {
         lock.lock();
         try {
-            while (!ready.isEmpty()) {
-                tasks.addFirst(ready.remove(ready.size() - 1));
-            }
+            putBack(ready);
             signalled = true;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Runs a task unless its requester has abandoned it, and charges the time that it takes. */
+    private void serve(QueuedTask<?> task) {
+        if (task.requester.abandoned().getAsBoolean()) {
+            task.result.completeExceptionally(unavailable("the session has closed"));
+            return;
+        }
+        long started = System.nanoTime();
+        execute(task);
+        lock.lock();
+        try {
+            tasks.served(task.requester.principal(), System.nanoTime() - started);
         } finally {
             lock.unlock();
         }
@@ -412,8 +450,7 @@ final class StoreWorker {
             failed = true;
             closed = true;
             hasRoom.signalAll();
-            abandoned = List.copyOf(tasks);
-            tasks.clear();
+            abandoned = tasks.drain();
         } finally {
             lock.unlock();
         }

@@ -13,7 +13,7 @@ import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
-import org.trestle.store.Store;
+import org.trestle.store.StoreReader;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.jid.Jid;
@@ -76,11 +76,11 @@ public record ArchiveRequest(ArchiveQuery query, @Nullable String queryId, boole
     }
 
     /** Reads the requested page. */
-    public CompletionStage<ArchivePage> read(Store store) {
+    public CompletionStage<ArchivePage> read(StoreReader store) {
         return skip(store, query, index);
     }
 
-    private static CompletionStage<ArchivePage> skip(Store store, ArchiveQuery query, int records) {
+    private static CompletionStage<ArchivePage> skip(StoreReader store, ArchiveQuery query, int records) {
         if (records == 0) {
             return store.query(query);
         }

@@ -17,8 +17,8 @@ import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
-import org.trestle.store.Store;
 import org.trestle.store.StoreException;
+import org.trestle.store.StoreReader;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.rsm.ResultSetPage;
 import org.trestle.xmpp.stanza.Iq;
@@ -111,7 +111,7 @@ public final class ArchiveResults {
     }
 
     /** Reads the {@code metadata} element, which names the oldest and the newest message of an archive. */
-    public static CompletionStage<Element> metadata(Store store, ArchiveIdentifier archive) {
+    public static CompletionStage<Element> metadata(StoreReader store, ArchiveIdentifier archive) {
         return store.query(ArchiveQuery.of(archive).max(1).build())
                 .thenCombine(
                         store.query(

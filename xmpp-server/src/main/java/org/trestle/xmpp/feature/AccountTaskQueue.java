@@ -5,23 +5,27 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
+import org.trestle.cluster.budget.BoundedExecutors;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.jid.Jid;
 
 /** Runs the asynchronous operations of each account one at a time, in the order of their arrival on this node. Thread-safe. */
 public final class AccountTaskQueue {
-    private final Map<Jid, CompletableFuture<?>> last = new ConcurrentHashMap<>();
+    /** Starts the operations that had to wait. Each account has at most one task here for each queue. */
+    private static final Executor STARTER = BoundedExecutors.create("account-tasks", 1, 1 << 20);
+
+    private final Map<Object, CompletableFuture<?>> last = new ConcurrentHashMap<>();
 
     public <T> CompletionStage<T> submit(BareJid account, Supplier<CompletionStage<T>> work) {
-        return submit(account, new CompletableFuture<>().defaultExecutor(), work);
+        return submit(account, STARTER, work);
     }
 
     /**
-     * Like {@link #submit(BareJid, Supplier)}, but the operations may be keyed by any JID. An operation that must wait
+     * Like {@link #submit(BareJid, Supplier)}, but the operations may have any key. An operation that must wait
      * for an earlier one is started on {@code executor}.
      */
-    public <T> CompletionStage<T> submit(Jid account, Executor executor, Supplier<CompletionStage<T>> work) {
+    public <T> CompletionStage<T> submit(Object account, Executor executor, Supplier<CompletionStage<T>> work) {
         CompletableFuture<T> turn = new CompletableFuture<>();
         CompletableFuture<?> before = last.put(account, turn);
         Runnable begin = () -> started(work).whenComplete((result, failed) -> {
@@ -35,7 +39,14 @@ public final class AccountTaskQueue {
         if (before == null) {
             begin.run();
         } else {
-            before.whenCompleteAsync((done, failed) -> begin.run(), executor);
+            before.whenComplete((done, failed) -> {
+                try {
+                    executor.execute(begin);
+                } catch (RejectedExecutionException stopped) {
+                    last.remove(account, turn);
+                    turn.completeExceptionally(stopped);
+                }
+            });
         }
         return turn;
     }

@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,6 +13,7 @@ import org.trestle.auth.accounts.ExpiringAccounts;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.budget.BoundedExecutors;
 import org.trestle.cluster.time.Timers;
 
 /**
@@ -21,6 +22,8 @@ import org.trestle.cluster.time.Timers;
  * expired while the cluster was down cannot log in, and is deleted when a node serves again.
  */
 final class ExpiredGuestAccountCleaner implements AutoCloseable {
+    private static final Executor SWEEPER = BoundedExecutors.create("guest-cleanup", 1, 64);
+
     private static final Logger LOG = LoggerFactory.getLogger(ExpiredGuestAccountCleaner.class);
 
     /** How long after a guest's expiry a follower deletes the account itself, if the leader has not done so. */
@@ -69,7 +72,7 @@ final class ExpiredGuestAccountCleaner implements AutoCloseable {
      */
     private void sweep() {
         if (cluster.serving() && cluster.status().role() == NodeRole.LEADER && sweeping.compareAndSet(false, true)) {
-            CompletableFuture.supplyAsync(guests::sweep)
+            BoundedExecutors.supply(SWEEPER, guests::sweep)
                     .thenCompose(rows -> rows)
                     .whenComplete((rows, failed) -> {
                         sweeping.set(false);

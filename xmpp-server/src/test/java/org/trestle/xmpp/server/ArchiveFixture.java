@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.replica.StoreLimits;
@@ -107,7 +108,7 @@ abstract class ArchiveFixture extends ReplicatedClusterFixture {
         for (int i = 0; i < 64; i++) {
             node.store
                     .write()
-                    .sentBy(account)
+                    .sentBy(Principal.account(account))
                     .append(entry, new byte[256 << 10])
                     .toChange();
         }

@@ -10,6 +10,7 @@ import static org.trestle.xmpp.server.PubSubClient.pubsub;
 import static org.trestle.xmpp.stanza.Iq.Type.GET;
 import static org.trestle.xmpp.stanza.Iq.Type.SET;
 
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -136,6 +137,9 @@ final class PepTest extends PubSubFixture {
         // The store pauses after it has listed the items. It can also report the old version with the new records.
         Store pausing = (Store) Proxy.newProxyInstance(
                 Store.class.getClassLoader(), new Class<?>[] {Store.class}, (proxy, method, arguments) -> {
+                    if (method.isDefault()) {
+                        return InvocationHandler.invokeDefault(proxy, method, arguments);
+                    }
                     KeyValueQuery query = (KeyValueQuery) arguments[0];
                     return real.read(query).thenCompose(page -> {
                         KeyValueQueryResult reported = new KeyValueQueryResult(

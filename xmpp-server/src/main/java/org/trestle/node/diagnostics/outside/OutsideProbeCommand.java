@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.BoundedExecutors;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.node.config.HostName;
 import org.trestle.node.console.CheckOutcome;
@@ -99,11 +99,7 @@ public final class OutsideProbeCommand {
         ProbeTargetsAndCredentials ticket = ticket(request.argument(0));
         ServerCertificateTrustCheck trust = new ServerCertificateTrustCheck(privateRoots(request.option("--ca")));
         DnsResolver resolver = DnsResolver.withoutNode(request.option("--resolver"));
-        ExecutorService threads = Executors.newCachedThreadPool(task -> {
-            Thread thread = new Thread(task, "probe");
-            thread.setDaemon(true);
-            return thread;
-        });
+        ExecutorService threads = BoundedExecutors.create("probe", 256, 4_096);
         try {
             OutsideProbe probe = new OutsideProbe(ticket, resolver, trust, threads);
             OutsideReport report = probe.run();

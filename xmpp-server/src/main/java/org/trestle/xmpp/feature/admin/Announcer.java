@@ -32,7 +32,7 @@ final class Announcer {
 
     /** Completes with the number of accounts once the message has been routed to all of them. */
     CompletionStage<Integer> announce(String text) {
-        return CompletableFuture.supplyAsync(() -> services.accounts().list().stream()
+        return AdminScans.run(() -> services.accounts().list().stream()
                         .map(Account::jid)
                         .filter(jid ->
                                 !services.cluster().directory().bindings(jid).isEmpty())

@@ -57,7 +57,7 @@ final class ServerCommands {
     }
 
     private CompletionStage<AdHocStep> admins() {
-        return CompletableFuture.supplyAsync(this::now).thenCompose(now -> {
+        return AdminScans.run(this::now).thenCompose(now -> {
             Field field = new Field(
                     "adminjids", Field.Kind.JID_MULTI, "The addresses of the administrators", true, now, List.of());
             return AdminForms.form(
@@ -80,7 +80,7 @@ final class ServerCommands {
         if (jids.size() > AdminForms.MAX_JIDS) {
             return AdHocStep.badPayload("at most " + AdminForms.MAX_JIDS + " administrators");
         }
-        return CompletableFuture.supplyAsync(this::now).thenCompose(now -> {
+        return AdminScans.run(this::now).thenCompose(now -> {
             CompletionStage<Void> all = CompletableFuture.completedFuture(null);
             for (String jid : jids) {
                 if (!now.contains(jid)) {

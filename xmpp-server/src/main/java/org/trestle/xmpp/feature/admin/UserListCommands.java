@@ -2,7 +2,6 @@ package org.trestle.xmpp.feature.admin;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -74,7 +73,7 @@ final class UserListCommands {
     }
 
     private CompletionStage<AdHocStep> number(String kind, Predicate<Account> filter) {
-        return CompletableFuture.supplyAsync(() -> matching(filter).count())
+        return AdminScans.run(() -> matching(filter).count())
                 .thenCompose(count -> AdHocStep.done(DataForm.result(
                         AdminCommand.ADMIN,
                         List.of(Field.of(
@@ -93,7 +92,7 @@ final class UserListCommands {
             Integer wanted = wanted(form.value("max_items"));
             return wanted == null
                     ? AdHocStep.badPayload("max_items must be none or a positive number")
-                    : CompletableFuture.supplyAsync(() -> matching(filter)
+                    : AdminScans.run(() -> matching(filter)
                                     .map(Account::jid)
                                     .limit(Math.min(wanted, MAX_RESULTS + 1))
                                     .toList())

@@ -163,9 +163,7 @@ final class AccountArchiveStore implements AutoCloseable {
                 sender instanceof ClientSession,
                 offlineId != null);
         StoreWrite write = services.store().write().notice(ArchivedMessageRoutingInfo.TOPIC, notice.encode());
-        if (sender instanceof ClientSession session) {
-            write.sentBy(session.address().bareJid().toString());
-        }
+        write.sentBy(sender.principal());
         byte[] payload = ArchivePayload.encode(message);
         List<ArchiveEntry> entries = new ArrayList<>(2);
         if (recipient != null) {

@@ -5,12 +5,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
+import org.trestle.store.StoreReader;
+import org.trestle.store.StoreRequester;
 import org.trestle.xmpp.archive.ArchivePayload;
 import org.trestle.xmpp.archive.ArchiveRequest;
 import org.trestle.xmpp.archive.ArchiveResults;
@@ -77,10 +79,7 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
     }
 
     private @Nullable ClientSession sessionOf(IqRequest request) {
-        Binding binding = request.iq().from() instanceof FullJid jid
-                ? services.cluster().directory().binding(jid.bareJid().toString(), jid.resource())
-                : null;
-        return binding != null && services.endpoints().get(binding.session()) instanceof ClientSession session
+        return request.iq().from() instanceof FullJid jid && services.localSession(jid) instanceof ClientSession session
                 ? session
                 : null;
     }
@@ -98,7 +97,7 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
         read(
                         request,
                         session,
-                        () -> parsed.read(services.store()).thenCompose(page -> {
+                        store -> parsed.read(store).thenCompose(page -> {
                             CompletionStage<Void> discarded = catchUp
                                     ? offlineCopies.discardSince(account, Instant.ofEpochMilli(query.start()))
                                     : CompletableFuture.completedFuture(null);
@@ -136,7 +135,10 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
         read(
                 request,
                 session,
-                () -> metadata(session.address().bareJid())
+                store -> ArchiveResults.metadata(
+                                store,
+                                ArchiveIdentifier.messagesOf(
+                                        session.address().bareJid().toString()))
                         .thenApply(metadata -> List.of(request.iq().result(metadata))));
     }
 
@@ -147,14 +149,15 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
      * @return a stage that completes when the read has ended, successfully or not
      */
     private CompletionStage<Void> read(
-            IqRequest request, ClientSession session, Supplier<CompletionStage<List<Stanza>>> read) {
-        CompletionStage<Void> answered = reads.submit(session.address().bareJid(), () -> {
+            IqRequest request, ClientSession session, Function<StoreReader, CompletionStage<List<Stanza>>> read) {
+        CompletionStage<Void> answered = reads.submit(session.address().bareJid(), session.loop(), () -> {
             CompletableFuture<Void> sent = new CompletableFuture<>();
             if (session.isClosed()) {
                 request.refuse(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
                 return CompletableFuture.completedFuture(null);
             }
-            read.get()
+            services.store()
+                    .readFor(new StoreRequester(session.principal(), session::isClosed), read)
                     .whenComplete((stanzas, failed) -> session.runLater(() -> {
                         sent.complete(null);
                         if (failed == null) {
@@ -206,7 +209,10 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
 
     @Override
     public CompletionStage<Element> metadata(BareJid account) {
-        return ArchiveResults.metadata(services.store(), ArchiveIdentifier.messagesOf(account.toString()));
+        return services.store()
+                .readFor(
+                        StoreRequester.of(Principal.account(account.toString())),
+                        store -> ArchiveResults.metadata(store, ArchiveIdentifier.messagesOf(account.toString())));
     }
 
     @Override

@@ -8,12 +8,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
 import org.trestle.store.Store;
 import org.trestle.store.StoreException;
+import org.trestle.store.StoreRequester;
 import org.trestle.xmpp.feature.ArchivedOfflineMessageSink;
 import org.trestle.xmpp.feature.MessageStorageHooks;
 import org.trestle.xmpp.jid.BareJid;
@@ -68,7 +70,10 @@ final class OfflineCopyCleaner {
         if (ids.isEmpty()) {
             return CompletableFuture.completedFuture(ids);
         }
-        return store.query(ArchiveQuery.of(archive).ids(ids).max(0).build())
+        return store.readFor(
+                        StoreRequester.of(Principal.account(archive.owner())),
+                        reader -> reader.query(
+                                ArchiveQuery.of(archive).ids(ids).max(0).build()))
                 .thenApply(page -> ids)
                 .exceptionallyCompose(failure -> {
                     if (!(FailureCauses.cause(failure) instanceof StoreException refused

@@ -17,7 +17,7 @@ import org.trestle.xmpp.feature.pubsub.protocol.PubSubDiscovery;
 import org.trestle.xmpp.feature.pubsub.protocol.PubSubDispatcher;
 import org.trestle.xmpp.feature.pubsub.protocol.PubSubIqTransactionRunner;
 import org.trestle.xmpp.feature.pubsub.protocol.PubSubService;
-import org.trestle.xmpp.feature.pubsub.store.PerSenderPubSubTaskQueue;
+import org.trestle.xmpp.feature.pubsub.store.PubSubScheduler;
 import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
 import org.trestle.xmpp.feature.pubsub.store.RemotePepInterestStore;
 import org.trestle.xmpp.feature.pubsub.vcard.AccountVCard;
@@ -79,7 +79,7 @@ public final class PubSubFeature implements Feature {
         FeatureServices services = context.services();
         PubSubStore store = new PubSubStore(services.cluster(), services.store(), services.timers());
         RemotePepInterestStore remote = new RemotePepInterestStore(services.cluster(), services.timers());
-        PerSenderPubSubTaskQueue scheduler = new PerSenderPubSubTaskQueue(services);
+        PubSubScheduler scheduler = new PubSubScheduler(services);
         EventNotifier notifier = new EventNotifier(context, remote);
         PubSubIqTransactionRunner runner =
                 new PubSubIqTransactionRunner(store, scheduler, notifier, services.registry());

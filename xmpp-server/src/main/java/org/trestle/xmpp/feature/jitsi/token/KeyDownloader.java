@@ -14,6 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLException;
+import org.trestle.cluster.budget.BoundedExecutors;
 
 /** Downloads a key file within limits on time and size. */
 final class KeyDownloader {
@@ -27,6 +28,7 @@ final class KeyDownloader {
         static final HttpClient CLIENT = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .connectTimeout(TIMEOUT)
+                .executor(BoundedExecutors.create("jitsi-keys", 4, 65_536))
                 .build();
     }
 

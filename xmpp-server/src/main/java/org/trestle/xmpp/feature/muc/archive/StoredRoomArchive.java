@@ -10,6 +10,7 @@ import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
 import org.trestle.store.StoreException;
+import org.trestle.store.StoreReader;
 import org.trestle.xmpp.archive.ArchiveRequest;
 import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.feature.muc.model.ArchivedMessage;
@@ -49,9 +50,9 @@ final class StoredRoomArchive {
     }
 
     CompletionStage<List<Stanza>> metadata() {
-        return archive.importHistory(reader.live(), reader.room())
-                .thenCompose(imported -> ArchiveResults.metadata(archive.store(), name))
-                .thenApply(metadata -> List.of(query.iq().result(metadata)));
+        return query.readArchive(store -> archive.importHistory(reader.live(), reader.room())
+                .thenCompose(imported -> ArchiveResults.metadata(store, name))
+                .thenApply(metadata -> List.of(query.iq().result(metadata))));
     }
 
     CompletionStage<List<Stanza>> results() throws RoomException {
@@ -64,11 +65,11 @@ final class StoredRoomArchive {
         String peer = request.query().peer();
         Jid with = peer == null ? null : Jid.of(peer);
         Iq iq = query.iq();
-        return archive.importHistory(reader.live(), reader.room())
+        return query.readArchive(store -> archive.importHistory(reader.live(), reader.room())
                 .thenCompose(imported -> with == null || with.bare().equals(query.room())
-                        ? request.read(archive.store())
-                        : scan(request.query(), with, null, MAX_SCANNED_PAGES))
-                .thenApply(page -> ArchiveResults.of(iq, request, page, this::message));
+                        ? request.read(store)
+                        : scan(store, request.query(), with, null, MAX_SCANNED_PAGES))
+                .thenApply(page -> ArchiveResults.of(iq, request, page, this::message)));
     }
 
     /**
@@ -77,7 +78,8 @@ final class StoredRoomArchive {
      *
      * @param position the ID of the last record that has been scanned so far, or null for the first page
      */
-    private CompletionStage<ArchivePage> scan(ArchiveQuery wanted, Jid sender, @Nullable String position, int pages) {
+    private CompletionStage<ArchivePage> scan(
+            StoreReader store, ArchiveQuery wanted, Jid sender, @Nullable String position, int pages) {
         boolean backwards = wanted.fromEnd();
         ArchiveQuery all = ArchiveRequest.builderOf(wanted)
                 .peer(null)
@@ -86,7 +88,7 @@ final class StoredRoomArchive {
                 .max(ArchiveQuery.MAX_RECORDS)
                 .counted(false)
                 .build();
-        return archive.store().query(all).thenCompose(page -> {
+        return store.query(all).thenCompose(page -> {
             List<ArchiveRecord> read = page.records();
             List<ArchiveRecord> matches =
                     read.stream().filter(each -> isFrom(each, sender)).toList();
@@ -103,7 +105,11 @@ final class StoredRoomArchive {
                         "too many messages to search by real JID; add start and end, or filter by occupant JID");
             }
             return scan(
-                    wanted, sender, read.get(backwards ? 0 : read.size() - 1).id(), pages - 1);
+                    store,
+                    wanted,
+                    sender,
+                    read.get(backwards ? 0 : read.size() - 1).id(),
+                    pages - 1);
         });
     }
 

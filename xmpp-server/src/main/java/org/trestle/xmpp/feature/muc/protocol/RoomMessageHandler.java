@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.archive.ArchiveRules;
 import org.trestle.xmpp.endpoint.StanzaRouter;
@@ -87,7 +88,14 @@ final class RoomMessageHandler {
      * @param number its sequence number in the sender's session
      * @param resumable whether the sender is a client that may send the message again after a failover
      */
-    Change groupchat(LiveRoom live, Message message, String session, int number, boolean resumable, long now)
+    Change groupchat(
+            LiveRoom live,
+            Message message,
+            String session,
+            Principal principal,
+            int number,
+            boolean resumable,
+            long now)
             throws RoomException {
         Room room = RoomPresenceHandler.room(live);
         Occupant sender = sender(live, session);
@@ -129,7 +137,7 @@ final class RoomMessageHandler {
         HistoryEntry entry =
                 new HistoryEntry(event, sender.jid().toString(), room.config().nonAnonymous(), null);
         if (store.archive().isEnabled(live) && ArchiveRules.isArchivable(message.content())) {
-            entry = store.archive().add(change, live, entry, sender.jid());
+            entry = store.archive().add(change, live, entry, principal);
             if (resumable && RoomArchive.isAtomic(entry)) {
                 ArchiveDeduplicationTable.requireNew(
                         change, sender.jid(), session, ArchiveDeduplicationTable.ROOMS, number);

@@ -5,8 +5,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.store.StoreReader;
 import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.muc.commit.RoomCommitter;
@@ -126,6 +128,11 @@ public final class RoomQuery {
         return new RoomHistory(store).archive(reader.live(), reader.room(), requester(), reader.moderates());
     }
 
+    /** Reads the room's archive in the requester's turn, and charges the reads to the requester. */
+    public <T> CompletionStage<T> readArchive(Function<StoreReader, CompletionStage<T>> reads) {
+        return store.archive().read(sender, iq.footprint(), reads);
+    }
+
     public RoomArchive archive() {
         return store.archive();
     }
@@ -205,7 +212,7 @@ public final class RoomQuery {
         sender.deferAckUntil(found);
         sender.pending(iq, found);
         store.archive()
-                .find(live, id)
+                .find(sender.principal(), live, id)
                 .whenComplete((entry, failed) -> sender.runLater(() -> {
                     if (failed == null) {
                         task.accept(entry);

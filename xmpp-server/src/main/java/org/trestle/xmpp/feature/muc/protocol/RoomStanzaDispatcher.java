@@ -284,6 +284,7 @@ public final class RoomStanzaDispatcher {
                                 live,
                                 whole,
                                 sender.id(),
+                                sender.principal(),
                                 number,
                                 sender instanceof ClientSession && sender.isResumable(),
                                 now());

@@ -6,29 +6,36 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.Store;
 import org.trestle.store.StoreException;
+import org.trestle.store.StoreReader;
+import org.trestle.store.StoreRequester;
 import org.trestle.store.StoreWrite;
 import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.archive.ArchiveRules;
-import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.PrincipalTaskQueue;
 import org.trestle.xmpp.feature.muc.model.HistoryEntry;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.stanza.Payload;
 
@@ -54,17 +61,20 @@ public final class RoomArchive {
     private final Store store;
     private final Tables tables;
     private final Timers timers;
-    private final Endpoints endpoints;
+
     private final RoomStore rooms;
     private final BackgroundTaskHealth monitor;
+    private final PrincipalTaskQueue queries;
     private final Map<BareJid, HistoryImport> imports = new ConcurrentHashMap<>();
 
     public RoomArchive(FeatureServices services, RoomStore rooms) {
         this.store = services.store();
         this.tables = services.cluster().tables();
         this.timers = services.timers();
-        this.endpoints = services.endpoints();
+
         this.rooms = rooms;
+        this.queries = new PrincipalTaskQueue(new ResourceBudget(
+                LimitedResource.ROOM_ARCHIVE_QUERIES, NodeMemory.heapPercent(1), services.registry()));
         this.monitor = new BackgroundTaskHealth("room-archive", services.registry());
     }
 
@@ -85,8 +95,11 @@ public final class RoomArchive {
         return new ArchiveEntry(nameOf(address, room), nick.isEmpty() ? address : address + "/" + nick);
     }
 
-    public Store store() {
-        return store;
+    /** Runs the reads of a request in the sender's turn, and charges them to the sender. Called on the sender's event loop. */
+    public <T> CompletionStage<T> read(
+            Endpoint sender, int requestBytes, Function<StoreReader, CompletionStage<T>> reads) {
+        StoreRequester requester = new StoreRequester(sender.principal(), sender::isClosed);
+        return queries.submit(requester, requestBytes, sender.loop(), () -> store.readFor(requester, reads));
     }
 
     /**
@@ -116,10 +129,10 @@ public final class RoomArchive {
     /**
      * If the room is archived, adds the write that archives a message to the change that broadcasts the message.
      *
-     * @param sender the real JID of the occupant who sent the message, or null for a message from the room itself
+     * @param sender the principal of the occupant who sent the message, or null for a message from the room itself
      * @return the entry with its archive ID, or the unchanged entry if the room is not archived
      */
-    public HistoryEntry add(Change.Builder change, LiveRoom live, HistoryEntry entry, @Nullable Jid sender)
+    public HistoryEntry add(Change.Builder change, LiveRoom live, HistoryEntry entry, @Nullable Principal sender)
             throws RoomException {
         Room room = live.room();
         if (room == null || !isEnabled(live)) {
@@ -130,9 +143,8 @@ public final class RoomArchive {
         StoreWrite write = store.write()
                 .importRecord(
                         entryOf(live.address().toString(), room, entry), id, Long.MAX_VALUE, entry.encodeRecord());
-        // Users of other servers are covered by the daily limit of their domain.
-        if (sender != null && !endpoints.remoteDomains().isRemote(sender.domain())) {
-            write.sentBy(sender.bare().toString());
+        if (sender != null) {
+            write.sentBy(sender);
         }
         try {
             if (isAtomic(entry)) {
@@ -173,7 +185,7 @@ public final class RoomArchive {
     }
 
     /** Reads one archived message. The result is null if the store does not have it. */
-    public CompletionStage<@Nullable HistoryEntry> find(LiveRoom live, String id) {
+    public CompletionStage<@Nullable HistoryEntry> find(Principal requester, LiveRoom live, String id) {
         Room room = live.room();
         if (room == null || !isSupported(live)) {
             return CompletableFuture.completedFuture(null);
@@ -183,7 +195,7 @@ public final class RoomArchive {
                 .build();
         CompletableFuture<@Nullable HistoryEntry> found = new CompletableFuture<>();
         (isEnabled(live) ? importHistory(live, room) : CompletableFuture.completedFuture(null))
-                .thenCompose(imported -> store.query(query))
+                .thenCompose(imported -> store.readFor(StoreRequester.of(requester), reader -> reader.query(query)))
                 .thenApply(page -> page.records().stream().findFirst().map(each -> HistoryEntry.decode(each.payload())))
                 .whenComplete((entry, failed) -> {
                     if (failed == null) {

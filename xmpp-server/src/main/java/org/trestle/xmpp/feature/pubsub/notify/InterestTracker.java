@@ -14,7 +14,7 @@ import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.pubsub.model.NotificationInterests;
-import org.trestle.xmpp.feature.pubsub.store.PerSenderPubSubTaskQueue;
+import org.trestle.xmpp.feature.pubsub.store.PubSubScheduler;
 import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
 import org.trestle.xmpp.feature.pubsub.store.RemotePepInterestStore;
 import org.trestle.xmpp.jid.BareJid;
@@ -59,7 +59,7 @@ public final class InterestTracker {
     private final RemotePepInterestStore remote;
     private final EventNotifier notifier;
     private final LastItemSender lastItems;
-    private final PerSenderPubSubTaskQueue scheduler;
+    private final PubSubScheduler scheduler;
 
     /**
      * The sessions whose capabilities are being processed. A session has at most one such task at a time, however often
@@ -78,7 +78,7 @@ public final class InterestTracker {
             PubSubStore store,
             RemotePepInterestStore remote,
             EventNotifier notifier,
-            PerSenderPubSubTaskQueue scheduler) {
+            PubSubScheduler scheduler) {
         this.context = context;
         this.services = context.services();
         this.store = store;

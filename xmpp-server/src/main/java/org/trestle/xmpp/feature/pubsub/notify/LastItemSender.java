@@ -9,6 +9,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.store.StoreRequester;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.pubsub.bookmarks.LegacyBookmarks;
 import org.trestle.xmpp.feature.pubsub.model.NotificationInterests;
@@ -79,7 +80,8 @@ final class LastItemSender {
      * and may read.
      */
     CompletionStage<Void> send(BareJid account, Jid recipient, NotificationInterests interests, Executor loop) {
-        return store.run(account, null, loop, transaction -> lastItems(transaction, recipient, interests))
+        StoreRequester requester = StoreRequester.of(context.services().principalOf(recipient));
+        return store.run(requester, account, null, loop, transaction -> lastItems(transaction, recipient, interests))
                 .thenAccept(committed -> notifier.send(account, committed.result()));
     }
 

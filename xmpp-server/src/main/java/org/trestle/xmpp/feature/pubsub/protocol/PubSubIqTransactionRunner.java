@@ -16,12 +16,13 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.store.StoreException;
+import org.trestle.store.StoreRequester;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.pubsub.bookmarks.LegacyBookmarks;
 import org.trestle.xmpp.feature.pubsub.notify.EventNotifier;
 import org.trestle.xmpp.feature.pubsub.store.AccountPubSubTransaction;
-import org.trestle.xmpp.feature.pubsub.store.PerSenderPubSubTaskQueue;
+import org.trestle.xmpp.feature.pubsub.store.PubSubScheduler;
 import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -41,7 +42,7 @@ public final class PubSubIqTransactionRunner {
     private static final Logger LOG = LoggerFactory.getLogger(PubSubIqTransactionRunner.class);
 
     private final PubSubStore store;
-    private final PerSenderPubSubTaskQueue scheduler;
+    private final PubSubScheduler scheduler;
     private final EventNotifier notifier;
     private final Counter answered;
     private final Counter refused;
@@ -53,7 +54,7 @@ public final class PubSubIqTransactionRunner {
     private final AccountTaskQueue writes = new AccountTaskQueue();
 
     public PubSubIqTransactionRunner(
-            PubSubStore store, PerSenderPubSubTaskQueue scheduler, EventNotifier notifier, MeterRegistry registry) {
+            PubSubStore store, PubSubScheduler scheduler, EventNotifier notifier, MeterRegistry registry) {
         this.store = store;
         this.scheduler = scheduler;
         this.notifier = notifier;
@@ -64,6 +65,10 @@ public final class PubSubIqTransactionRunner {
     /** Returns the sender of a routed request. */
     public static Jid sender(IqRequest request) {
         return Objects.requireNonNull(request.iq().from());
+    }
+
+    private StoreRequester requester(IqRequest request) {
+        return scheduler.requester(sender(request), request.iq().type() == Iq.Type.GET);
     }
 
     /** Returns the account to which a request is addressed. */
@@ -89,7 +94,7 @@ public final class PubSubIqTransactionRunner {
         }
         ClientSession session = scheduler.localSession(sender(request));
         CompletionStage<Optional<Element>> done = scheduler
-                .submit(sender(request), request.iq().footprint(), task)
+                .submit(requester(request), request.iq().footprint(), task)
                 .whenComplete((result, failure) -> {
                     (failure == null ? answered : refused).increment();
                     if (failure == null) {
@@ -112,7 +117,7 @@ public final class PubSubIqTransactionRunner {
             IqRequest request, BareJid account, Executor loop, AccountPubSubTransaction.Work<T> work) {
         Supplier<CompletionStage<T>> run = () -> {
             ClientSession session = scheduler.localSession(sender(request));
-            return store.run(account, session, loop, transaction -> {
+            return store.run(requester(request), account, session, loop, transaction -> {
                         T result = work.run(transaction);
                         LegacyBookmarks.notifyIfChanged(transaction);
                         return result;

@@ -1,10 +1,12 @@
 package org.trestle.xmpp.feature.pubsub.store;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
@@ -13,6 +15,8 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.KeyValueQuery;
 import org.trestle.store.Store;
+import org.trestle.store.StoreReader;
+import org.trestle.store.StoreRequester;
 import org.trestle.store.StoreWrite;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.pubsub.model.PubSubEvent;
@@ -62,24 +66,55 @@ public final class PubSubStore {
      *     of the commit
      */
     public <T> CompletionStage<Committed<T>> run(
-            BareJid account, @Nullable Endpoint sender, Executor executor, AccountPubSubTransaction.Work<T> work) {
-        Execution<T> execution = new Execution<>(account, sender, executor, work);
-        execution.evaluate();
-        return execution.result;
+            StoreRequester requester,
+            BareJid account,
+            @Nullable Endpoint sender,
+            Executor executor,
+            AccountPubSubTransaction.Work<T> work) {
+        return attempt(requester, reader -> new Execution<>(reader, account, sender, executor, work), 1);
     }
 
-    /** One transaction with its reads and retries. Its steps run one after another. */
+    /** Runs a transaction for the server itself or for an operator. */
+    public <T> CompletionStage<Committed<T>> run(
+            BareJid account, @Nullable Endpoint sender, Executor executor, AccountPubSubTransaction.Work<T> work) {
+        return run(StoreRequester.SERVER, account, sender, executor, work);
+    }
+
+    /** Each attempt discards the records that the previous one has read, so it is charged separately. */
+    private <T> CompletionStage<Committed<T>> attempt(
+            StoreRequester requester, Function<StoreReader, Execution<T>> executions, int number) {
+        return store.readFor(requester, reader -> executions.apply(reader).start())
+                .thenCompose(committed -> {
+                    if (committed.isPresent()) {
+                        return CompletableFuture.completedFuture(committed.get());
+                    }
+                    return number < MAX_ATTEMPTS
+                            ? attempt(requester, executions, number + 1)
+                            : CompletableFuture.failedFuture(new StanzaErrorException(
+                                    Condition.RESOURCE_CONSTRAINT,
+                                    "the account's data is being changed by too many requests at once; try again"));
+                });
+    }
+
+    /** One attempt of a transaction, with its reads. Its steps run one after another. */
     private final class Execution<T> {
         private final BareJid account;
         private final @Nullable Endpoint sender;
         private final Executor executor;
         private final AccountPubSubTransaction.Work<T> work;
-        private final CompletableFuture<Committed<T>> result = new CompletableFuture<>();
-        private RecordCache cache;
-        private int attempts;
+        private final StoreReader reader;
+        private final RecordCache cache;
+
+        /** Empty if another transaction has changed the records that this attempt has read. */
+        private final CompletableFuture<Optional<Committed<T>>> result = new CompletableFuture<>();
 
         Execution(
-                BareJid account, @Nullable Endpoint sender, Executor executor, AccountPubSubTransaction.Work<T> work) {
+                StoreReader reader,
+                BareJid account,
+                @Nullable Endpoint sender,
+                Executor executor,
+                AccountPubSubTransaction.Work<T> work) {
+            this.reader = reader;
             this.account = account;
             this.sender = sender;
             this.executor = executor;
@@ -87,7 +122,12 @@ public final class PubSubStore {
             this.cache = new RecordCache(account);
         }
 
-        void evaluate() {
+        CompletionStage<Optional<Committed<T>>> start() {
+            evaluate();
+            return result;
+        }
+
+        private void evaluate() {
             try {
                 AccountPubSubTransaction transaction = new AccountPubSubTransaction(
                         account, cache, timers.now().toEpochMilli());
@@ -95,7 +135,7 @@ public final class PubSubStore {
                 if (transaction.hasWrites()) {
                     commit(transaction, committed);
                 } else {
-                    result.complete(committed);
+                    result.complete(Optional.of(committed));
                 }
             } catch (RecordCache.MissException miss) {
                 read(miss.query());
@@ -105,9 +145,9 @@ public final class PubSubStore {
         }
 
         private void read(KeyValueQuery query) {
-            then(store.read(query), page -> {
+            then(reader.read(query), page -> {
                 if (cache.isOutdatedBy(query, page)) {
-                    restart();
+                    result.complete(Optional.empty());
                     return;
                 }
                 KeyValueQuery next = cache.add(query, page);
@@ -127,23 +167,13 @@ public final class PubSubStore {
             write.addTo(change);
             then(sender == null ? tables.commit(change.build()) : sender.commit(tables, change.build()), outcome -> {
                 if (outcome.applied()) {
-                    then(tables.awaitAppliedEverywhere().handle((done, failure) -> committed), result::complete);
+                    then(
+                            tables.awaitAppliedEverywhere().handle((done, failure) -> Optional.of(committed)),
+                            result::complete);
                 } else {
-                    restart();
+                    result.complete(Optional.empty());
                 }
             });
-        }
-
-        /** Discards the records that have been read, because another transaction has changed them, and runs the work again. */
-        private void restart() {
-            if (++attempts < MAX_ATTEMPTS) {
-                cache = new RecordCache(account);
-                evaluate();
-            } else {
-                result.completeExceptionally(new StanzaErrorException(
-                        Condition.RESOURCE_CONSTRAINT,
-                        "the account's data is being changed by too many requests at once; try again"));
-            }
         }
 
         private <V> void then(CompletionStage<V> step, Consumer<V> next) {

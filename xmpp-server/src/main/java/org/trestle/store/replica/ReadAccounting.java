@@ -1,0 +1,142 @@
+package org.trestle.store.replica;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.trestle.cluster.budget.BudgetShares;
+import org.trestle.cluster.budget.KeyedRateLimiter;
+import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.cluster.time.Timers;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.KeyValueQuery;
+import org.trestle.store.KeyValueQueryResult;
+import org.trestle.store.Store;
+import org.trestle.store.StoreException;
+import org.trestle.store.StoreReader;
+import org.trestle.store.StoreRequester;
+
+/** Charges reads to their principals by the data that they load: as memory that they hold, and as a rate. Thread-safe. */
+final class ReadAccounting {
+    private static final int HEAP_PERCENT = 3;
+    private static final int MIN_READ_BYTES = 4 << 10;
+    private static final int RECORD_OVERHEAD_BYTES = 128;
+
+    private final ReplicatedStore store;
+    private final Timers timers;
+    private final BudgetShares memory;
+    private final KeyedRateLimiter rate;
+
+    ReadAccounting(ReplicatedStore store, Timers timers, MeterRegistry registry) {
+        this.store = store;
+        this.timers = timers;
+        this.memory = new ResourceBudget(LimitedResource.STORE_READS, NodeMemory.heapPercent(HEAP_PERCENT), registry)
+                .perPrincipal();
+        this.rate = new KeyedRateLimiter(LimitedRate.STORE_READ_BYTES, timers::nanos)
+                .withClassTotal(LimitedRate.STORE_READ_BYTES.limit().times(2));
+    }
+
+    /** Implements {@link Store#readFor}. */
+    <T> CompletionStage<T> run(StoreRequester requester, Function<StoreReader, CompletionStage<T>> request) {
+        if (requester.principal().equals(Principal.SERVER)) {
+            return request.apply(store);
+        }
+        ChargedReader reader = new ChargedReader(requester);
+        try {
+            return request.apply(reader).whenComplete((result, failure) -> reader.close());
+        } catch (RuntimeException failure) {
+            reader.close();
+            throw failure;
+        }
+    }
+
+    /** The reads of one request. */
+    private final class ChargedReader implements StoreReader {
+        private final StoreRequester requester;
+        private final Principal principal;
+        private final Object lock = new Object();
+        private long recordBytes;
+        private long pageBytes;
+        private boolean closed;
+
+        ChargedReader(StoreRequester requester) {
+            this.requester = requester;
+            this.principal = requester.principal();
+        }
+
+        @Override
+        public CompletionStage<ArchivePage> query(ArchiveQuery query) {
+            return whenDue(() -> store.query(requester, query)).thenApply(page -> {
+                loaded(
+                        page.records().stream()
+                                .mapToLong(record -> RECORD_OVERHEAD_BYTES + (long) record.payload().length)
+                                .sum(),
+                        true);
+                return page;
+            });
+        }
+
+        @Override
+        public CompletionStage<KeyValueQueryResult> read(KeyValueQuery query) {
+            return whenDue(() -> store.read(requester, query)).thenApply(page -> {
+                loaded(
+                        page.records().stream()
+                                .mapToLong(record -> RECORD_OVERHEAD_BYTES
+                                        + (long) record.key().length()
+                                        + (query.values() ? record.size() : 0))
+                                .sum(),
+                        false);
+                return page;
+            });
+        }
+
+        /** Starts a read once the principal has paid for its earlier reads. */
+        private <T> CompletionStage<T> whenDue(Supplier<CompletionStage<T>> read) {
+            long delay = rate.delayNanos(principal);
+            rate.charge(principal, MIN_READ_BYTES);
+            if (delay == 0) {
+                return read.get();
+            }
+            CompletableFuture<Void> due = new CompletableFuture<>();
+            timers.after(Duration.ofNanos(delay), () -> due.complete(null));
+            return due.thenCompose(now -> read.get());
+        }
+
+        private void loaded(long bytes, boolean isArchivePage) {
+            rate.charge(principal, Math.max(0, bytes - MIN_READ_BYTES));
+            synchronized (lock) {
+                if (closed) {
+                    return;
+                }
+                if (isArchivePage) {
+                    memory.release(principal, pageBytes);
+                    pageBytes = 0;
+                }
+                if (!memory.tryAcquire(principal, bytes)) {
+                    throw new StoreException(
+                            StoreException.Reason.UNAVAILABLE,
+                            "your requests load more data than the server can hold now; ask for less, or try again later");
+                }
+                if (isArchivePage) {
+                    pageBytes = bytes;
+                } else {
+                    recordBytes += bytes;
+                }
+            }
+        }
+
+        void close() {
+            synchronized (lock) {
+                closed = true;
+                memory.release(principal, recordBytes + pageBytes);
+            }
+        }
+    }
+}

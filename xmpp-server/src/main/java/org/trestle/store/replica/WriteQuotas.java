@@ -1,0 +1,104 @@
+package org.trestle.store.replica;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
+import org.trestle.cluster.budget.KeyedRateLimiter;
+import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.cluster.budget.PrincipalClass;
+import org.trestle.cluster.budget.RateLimit;
+import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.cluster.time.Timers;
+import org.trestle.store.StoreException.Reason;
+
+/** Limits what principals may add to the store through this node. Thread-safe. */
+final class WriteQuotas {
+    /** The daily total of a class with free identities, as a multiple of the limit for one principal. */
+    private static final int PRINCIPALS_PER_CLASS = 4;
+
+    private final ReplicatedStore store;
+    private final Timers timers;
+    private final Counter refusedForAccounts;
+    private volatile KeyedRateLimiter archived;
+    private volatile KeyedRateLimiter replaced;
+
+    WriteQuotas(ReplicatedStore store, Timers timers, MeterRegistry registry) {
+        this.store = store;
+        this.timers = timers;
+        this.archived = daily(LimitedRate.ARCHIVED_BYTES, StoreLimits.DEFAULT.dailySenderBytes());
+        this.replaced = daily(LimitedRate.REPLACED_ITEM_BYTES, StoreLimits.DEFAULT.keyedBytes());
+        this.refusedForAccounts = ResourceBudget.observe(
+                LimitedResource.STORE, () -> store.health().usedBytes(), this::capacity, registry);
+    }
+
+    private KeyedRateLimiter daily(LimitedRate rate, long bytes) {
+        RateLimit limit = new RateLimit(bytes, rate.limit().period());
+        return new KeyedRateLimiter(limit, timers::nanos).withClassTotal(limit.times(PRINCIPALS_PER_CLASS));
+    }
+
+    /** Returns the size to which this node's store can grow, within the total limit and the disk. */
+    private long capacity() {
+        StoreHealth health = store.health();
+        StoreLimits limits = store.limits();
+        long free = Math.max(0, Math.min(health.freeBytes(), Long.MAX_VALUE / 2) - limits.reserveBytes());
+        return Math.min(health.usedBytes() + free, limits.totalBytes() == 0 ? Long.MAX_VALUE : limits.totalBytes());
+    }
+
+    /**
+     * Charges an archived message to its sender. The daily limit slows the rate at which one principal can displace the
+     * history of others.
+     */
+    void chargeMessage(Principal sender, long bytes) {
+        if (sender.type().hasFreeIdentities() && isReservedForAccounts(sender)) {
+            refusedForAccounts.increment();
+            throw store.refused(
+                    Reason.FULL, "the server's storage is nearly full, and is reserved for its own accounts");
+        }
+        if (sender.type() == PrincipalClass.REMOTE) {
+            return; // The federation limits include a daily quota.
+        }
+        long limit = store.limits().dailySenderBytes();
+        if (archived.limit().burst() != limit) {
+            archived = daily(LimitedRate.ARCHIVED_BYTES, limit);
+        }
+        if (archived.isExhausted(sender)) {
+            throw store.refused(
+                    Reason.QUOTA,
+                    (sender.groups().isEmpty()
+                                    ? "this account has reached its"
+                                    : "anonymous users and guests have reached their")
+                            + " daily limit of " + ReplicatedStateMemoryUsage.mebibytes(limit)
+                            + " of archived messages; try again later");
+        }
+        archived.charge(sender, bytes);
+    }
+
+    private boolean isReservedForAccounts(Principal sender) {
+        long threshold = sender.priority().shareOf(capacity());
+        StoreHealth health = store.health();
+        // If only this node's disk is full, the other nodes still store the message; see StoreDiskSpaceGuard.
+        return health.usedBytes() > threshold && store.limits().hasRoom(health);
+    }
+
+    /**
+     * Enforces the daily limit on an owner's deletions. Every node keeps each deletion for
+     * {@link StoreMaintenance#DELETION_RETENTION}, outside the owner's quota, so replacing a record in a loop would
+     * otherwise fill the disks.
+     *
+     * @param refusable whether the write adds data. A write that only deletes is counted, but never refused
+     */
+    void chargeDeletions(String owner, long bytes, boolean refusable) {
+        long limit = store.limits().keyedBytes();
+        if (replaced.limit().burst() != limit) {
+            replaced = daily(LimitedRate.REPLACED_ITEM_BYTES, limit);
+        }
+        if (refusable && replaced.delayNanos(owner) > 0) {
+            throw store.refused(
+                    Reason.QUOTA,
+                    "too many items of " + owner + " have been replaced or deleted today; try again later");
+        }
+        replaced.charge(owner, bytes);
+    }
+}
