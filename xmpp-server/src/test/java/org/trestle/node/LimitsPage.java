@@ -1,7 +1,10 @@
 package org.trestle.node;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
+import org.trestle.cluster.budget.HeapPlan;
 import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.PrincipalClass;
@@ -41,13 +44,28 @@ final class LimitsPage {
                 Each budget has the metrics `budget_used`, `budget_limit` and `budget_refused_total`, with its name in the label `budget`. The
                 alarm `budgetExhausted` is active while a budget is at least 80 % full, and for one minute after it has refused or shed a consumer.
                 """);
-        page.row("Budget", "Limits", "Unit");
+        page.text("""
+                The smallest supported heap is 256 MiB. With any supported heap, all budgets below can be full at once and still leave %d MiB for
+                the node itself. A budget without a size is part of another one, limits a disk or direct memory, or counts connections
+                and allocations, whose own objects are not included. [Limits by feature](limits-by-feature.md) gives their limits.
+                """.formatted(HeapPlan.FIXED_BYTES >> 20));
+        List<HeapPlan> plans = Stream.of(256L, 512L, 1024L, 4096L)
+                .map(mib -> new HeapPlan(mib << 20))
+                .toList();
+        page.row("Budget", "Limits", "MiB of a heap of 256 MiB", "512 MiB", "1 GiB", "4 GiB");
         for (LimitedResource resource : LimitedResource.values()) {
-            page.row(
-                    "`" + resource.id() + "`",
-                    resource.description(),
-                    resource.unit().name().toLowerCase(Locale.ROOT));
+            page.row(Stream.concat(
+                            Stream.of("`" + resource.id() + "`", resource.description()),
+                            plans.stream().map(plan -> mebibytes(plan.bytes(resource))))
+                    .toArray(String[]::new));
         }
+        page.row(Stream.concat(
+                        Stream.of("**Total**", ""),
+                        plans.stream()
+                                .map(plan -> mebibytes(Stream.of(LimitedResource.values())
+                                        .mapToLong(plan::bytes)
+                                        .sum())))
+                .toArray(String[]::new));
         page.section("Rates").text("""
                 The table gives the defaults. After a burst, the allowance returns evenly during the refill time.
                 """);
@@ -60,6 +78,10 @@ final class LimitsPage {
                     rate.refusal());
         }
         return page;
+    }
+
+    private static String mebibytes(long bytes) {
+        return bytes == 0 ? "" : String.format(Locale.ROOT, "%,d", Math.round(bytes / (double) (1 << 20)));
     }
 
     /** Rates of bytes are declared in whole MiB, and no rate of events is that large. */

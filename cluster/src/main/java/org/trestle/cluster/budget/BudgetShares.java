@@ -68,10 +68,10 @@ public final class BudgetShares {
         return isWithinShare(principal, amount) && budget.admits(amount, principal.priority());
     }
 
-    /** Charges an amount that cannot be refused. */
-    public void acquire(Principal principal, long amount) {
+    /** Charges an amount that cannot be refused, and returns what the principal then holds. */
+    public long acquire(Principal principal, long amount) {
         budget.acquire(amount);
-        add(principal, amount);
+        return add(principal, amount);
     }
 
     public void release(Principal principal, long amount) {
@@ -107,11 +107,11 @@ public final class BudgetShares {
                 type.totalOf(limit) - heldBy(type).get());
         long largest = held(principal.key());
         List<String> groups = principal.groups();
-        if (!groups.isEmpty()) {
+        if (principal.isMemberOfGroup()) {
             largest *= 2;
-            for (int i = 0; i < groups.size(); i++) {
-                largest = Math.max(largest, held(groups.get(i)));
-            }
+        }
+        for (int i = 0; i < groups.size(); i++) {
+            largest = Math.max(largest, held(groups.get(i)));
         }
         if (largest + amount <= Math.max(1, limit / SMALL_CONSUMER_DIVISOR)) {
             return amount <= free;
@@ -119,17 +119,18 @@ public final class BudgetShares {
         return largest + amount <= free - limit / SMALL_CONSUMER_RESERVE_DIVISOR;
     }
 
-    private void add(Principal principal, long amount) {
+    private long add(Principal principal, long amount) {
         if (amount == 0) {
-            return;
+            return held(principal);
         }
         heldBy(principal.type()).addAndGet(amount);
         Long boxed = amount;
-        held.merge(principal.key(), boxed, BudgetShares::sumOrAbsent);
+        Long own = held.merge(principal.key(), boxed, BudgetShares::sumOrAbsent);
         List<String> groups = principal.groups();
         for (int i = 0; i < groups.size(); i++) {
             held.merge(groups.get(i), boxed, BudgetShares::sumOrAbsent);
         }
+        return own == null ? 0 : own;
     }
 
     private static @Nullable Long sumOrAbsent(Long before, Long amount) {

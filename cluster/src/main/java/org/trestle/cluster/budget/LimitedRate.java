@@ -44,6 +44,18 @@ public enum LimitedRate {
             "Publications are refused with `policy-violation`. Items can still be deleted."),
 
     // The log.
+    LOG_WARNINGS(
+            RateLimit.oneEvery(Duration.ofSeconds(1), 50),
+            "Warnings and errors of one log statement. A stack trace counts as 10 lines.",
+            "The line is suppressed and counted."),
+    LOG_INFO_LINES(
+            RateLimit.oneEvery(Duration.ofMillis(100), 200),
+            "Lines of one log statement at level info",
+            "The line is suppressed and counted."),
+    LOG_DEBUG_LINES(
+            RateLimit.oneEvery(Duration.ofMillis(5), 2000),
+            "Lines of one log statement at level debug",
+            "The line is suppressed and counted."),
     PEER_LOG_LINES(
             new RateLimit(1, Duration.ofMinutes(1)),
             "Log lines of one kind about one network. Each listener writes 20 times as many about all networks.",

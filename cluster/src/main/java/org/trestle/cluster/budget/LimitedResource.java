@@ -134,6 +134,11 @@ public enum LimitedResource {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
+    /** Returns the heap that this budget may hold on this node; see {@link HeapPlan}. */
+    public long heapBytes() {
+        return HeapPlan.OF_THIS_NODE.bytes(this);
+    }
+
     public Unit unit() {
         return unit;
     }

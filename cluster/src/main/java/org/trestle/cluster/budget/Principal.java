@@ -28,12 +28,14 @@ public final class Principal {
     private final String key;
     private final List<String> groups;
     private final List<String> payers;
+    private final boolean isWholeGroup;
 
     private Principal(PrincipalClass type, String name, String... groups) {
         this.type = type;
         this.name = name;
         this.key = boundedKey(type + ":" + name);
         this.groups = List.of(groups);
+        this.isWholeGroup = groups.length == 1 && groups[0].endsWith(":" + name) && type != PrincipalClass.REMOTE;
         this.payers = groups.length == 0 ? List.of(key) : this.groups;
     }
 
@@ -123,6 +125,11 @@ public final class Principal {
     /** Returns the keys of the groups to which this principal belongs. Accounts and components have none. */
     public List<String> groups() {
         return groups;
+    }
+
+    /** Returns whether this principal is one of several that can belong to its groups, rather than a whole group. */
+    boolean isMemberOfGroup() {
+        return !groups.isEmpty() && !isWholeGroup;
     }
 
     /** Returns the keys whose allowances this principal uses: those of its groups, or its own if it has no group. */

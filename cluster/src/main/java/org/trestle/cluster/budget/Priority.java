@@ -23,10 +23,10 @@ public enum Priority {
 
     /**
      * Returns how much of a budget's {@code limit} may be in use in total before consumers of this priority are
-     * refused.
+     * refused. A budget of a single unit is open to every priority.
      */
     public long shareOf(long limit) {
-        return percentOf(limit, percent);
+        return Math.max(Math.min(limit, 1), percentOf(limit, percent));
     }
 
     static long percentOf(long limit, int percent) {

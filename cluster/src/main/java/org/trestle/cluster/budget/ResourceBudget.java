@@ -19,7 +19,7 @@ public final class ResourceBudget {
     public static final String TAG = "budget";
 
     private final AtomicLong used = new AtomicLong();
-    private final long limit;
+    private volatile long limit;
     private final Counter refused;
 
     public ResourceBudget(LimitedResource resource, long limit, MeterRegistry registry) {
@@ -27,7 +27,7 @@ public final class ResourceBudget {
             throw new IllegalArgumentException("the limit of " + resource.id() + " must be positive, but is " + limit);
         }
         this.limit = limit;
-        this.refused = observe(resource, used::get, () -> limit, registry);
+        this.refused = observe(resource, used::get, this::limit, registry);
     }
 
     /**
@@ -103,6 +103,11 @@ public final class ResourceBudget {
 
     public long used() {
         return used.get();
+    }
+
+    /** Applies a limit that an operator has changed. Consumers keep what they hold. */
+    public void setLimit(long newLimit) {
+        limit = newLimit;
     }
 
     public long limit() {

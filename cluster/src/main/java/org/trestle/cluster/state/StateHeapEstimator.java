@@ -3,6 +3,8 @@ package org.trestle.cluster.state;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.budget.HeapPlan;
+import org.trestle.cluster.budget.LimitedResource;
 
 /**
  * Estimates the heap usage of the state and how much state a node can hold. The constants were measured. The state
@@ -10,7 +12,7 @@ import org.trestle.cluster.api.Row;
  */
 public final class StateHeapEstimator {
     /** Heap usage of a node with an empty state: classes, connections and log buffers. */
-    private static final long BASE_HEAP_BYTES = 80L << 20;
+    private static final long BASE_HEAP_BYTES = HeapPlan.STATELESS_BYTES;
 
     /** The minimum state limit, however small the heap is. */
     private static final long MIN_STATE_BYTES = 8L << 20;
@@ -27,7 +29,8 @@ public final class StateHeapEstimator {
      * of the heap is left for the node's base usage and as headroom for the garbage collector.
      */
     public static long stateLimit(long heap) {
-        return Math.min(StateLimits.ROWS_BYTES, Math.max(MIN_STATE_BYTES, (heap - BASE_HEAP_BYTES) / 10 * 6));
+        return Math.min(
+                StateLimits.ROWS_BYTES, Math.max(MIN_STATE_BYTES, new HeapPlan(heap).bytes(LimitedResource.STATE)));
     }
 
     /** Returns the size of the largest state that a node with this heap can load. */

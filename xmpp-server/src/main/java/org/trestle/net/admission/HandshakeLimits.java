@@ -1,6 +1,7 @@
 package org.trestle.net.admission;
 
 import java.time.Duration;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.NodeMemory;
 
 /**
@@ -34,7 +35,7 @@ public record HandshakeLimits(int slots, int perTurn, int queued, int pending) {
         int pending = (int) Math.min(
                 50_000,
                 Math.min(
-                        NodeMemory.heapPercent(3) / HEAP_BYTES_PER_CONNECTION,
+                        LimitedResource.PENDING_CONNECTIONS.heapBytes() / HEAP_BYTES_PER_CONNECTION,
                         NodeMemory.directPercent(12) / DIRECT_BYTES_PER_CONNECTION));
         return new HandshakeLimits(
                 Math.min(256 * processors, pending / 4),

@@ -26,7 +26,7 @@ public record ConnectionResourceBudgets(
     /** Derives the limits from the JVM's memory. Input is held both on the heap and in direct memory. */
     public static ConnectionResourceBudgets ofNode(MeterRegistry registry) {
         return of(
-                Math.min(NodeMemory.heapPercent(5), NodeMemory.directPercent(10)),
+                Math.min(LimitedResource.INPUT_BUFFERS.heapBytes(), NodeMemory.directPercent(10)),
                 NodeMemory.directPercent(10),
                 NodeMemory.heapPercent(100) / HEAP_BYTES_PER_HTTP_CONNECTION,
                 registry);

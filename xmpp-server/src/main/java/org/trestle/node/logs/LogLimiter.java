@@ -15,6 +15,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Marker;
+import org.trestle.cluster.budget.KeyedRateLimiter;
+import org.trestle.cluster.budget.LimitedRate;
 
 /**
  * Rate limits all log output of the process, including that of libraries, before it reaches any appender. Each log
@@ -48,16 +50,14 @@ final class LogLimiter extends TurboFilter {
 
     /** The rate limit of one log statement, which depends on its level. */
     enum Rate {
-        WARNING(50, 1),
-        INFO(200, 10),
-        DEBUG(2000, 200);
+        WARNING(LimitedRate.LOG_WARNINGS),
+        INFO(LimitedRate.LOG_INFO_LINES),
+        DEBUG(LimitedRate.LOG_DEBUG_LINES);
 
-        final int burst;
-        final int perSecond;
+        final LimitedRate declaration;
 
-        Rate(int burst, int perSecond) {
-            this.burst = burst;
-            this.perSecond = perSecond;
+        Rate(LimitedRate declaration) {
+            this.declaration = declaration;
         }
 
         static Rate of(Level level) {
@@ -67,50 +67,31 @@ final class LogLimiter extends TurboFilter {
 
     private record Statement(String logger, Rate rate, String format) {}
 
-    private static final class Bucket {
-        private final Rate rate;
-        private double tokens;
-        private long refilledAt;
-
-        Bucket(Rate rate, long now) {
-            this.rate = rate;
-            this.tokens = rate.burst;
-            this.refilledAt = now;
-        }
-
-        boolean take(int cost, long now) {
-            tokens = Math.min(rate.burst, tokens + (now - refilledAt) / 1e9 * rate.perSecond);
-            refilledAt = now;
-            if (tokens < cost) {
-                return false;
-            }
-            tokens -= cost;
-            return true;
-        }
-    }
-
     /** The token buckets of one logger's statements. */
     private final class Statements {
-        private final Map<Statement, Bucket> recent = new LinkedHashMap<>(16, 0.75f, true);
-        private final Map<Rate, Bucket> unseen = new EnumMap<>(Rate.class);
+        private final Map<Statement, KeyedRateLimiter> recent = new LinkedHashMap<>(16, 0.75f, true);
+        private final Map<Rate, KeyedRateLimiter> unseen = new EnumMap<>(Rate.class);
 
         boolean admit(Statement statement, int cost) {
             synchronized (recent) {
-                long now = nanos.getAsLong();
-                Bucket bucket = recent.get(statement);
+                KeyedRateLimiter bucket = recent.get(statement);
                 if (bucket == null) {
-                    if (!unseen.computeIfAbsent(statement.rate(), rate -> new Bucket(rate, now))
-                            .take(cost, now)) {
+                    if (!unseen.computeIfAbsent(statement.rate(), this::newBucket)
+                            .tryAcquire("", cost)) {
                         return false;
                     }
                     if (recent.size() >= MAX_FORMATS_PER_LOGGER) {
                         recent.remove(recent.keySet().iterator().next());
                     }
-                    bucket = new Bucket(statement.rate(), now);
+                    bucket = newBucket(statement.rate());
                     recent.put(statement, bucket);
                 }
-                return bucket.take(cost, now);
+                return bucket.tryAcquire("", cost);
             }
+        }
+
+        private KeyedRateLimiter newBucket(Rate rate) {
+            return new KeyedRateLimiter(rate.declaration, nanos);
         }
     }
 

@@ -30,7 +30,6 @@ import org.trestle.net.ListenerConnectionLimiter;
 final class ProxyConnection extends ChannelInboundHandlerAdapter {
     static final Duration ACTIVATION_TIMEOUT = Duration.ofSeconds(60);
     static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
-    static final int PIECE_BYTES = 64 * 1024;
 
     /**
      * How often a connection checks its timeouts and whether the other party's connection still exists. The interval is
@@ -212,7 +211,7 @@ final class ProxyConnection extends ChannelInboundHandlerAdapter {
             }
         }
         if (channel.isOpen()) {
-            channel.config().setAutoRead(unsent.size() < PIECE_BYTES);
+            channel.config().setAutoRead(unsent.size() < SocksProxy.PIECE_BYTES);
         }
     }
 

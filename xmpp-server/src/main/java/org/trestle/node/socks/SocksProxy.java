@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.nio.ByteBuffer;
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.ConcurrencyLimiter;
 import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.cluster.time.Timers;
 import org.trestle.net.EnumMetricCounters;
@@ -48,7 +49,14 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
 
     private static final String FIND = "socks-find";
     private static final String DELIVER = "socks-deliver";
-    private static final int CONNECTION_BYTES = 6 * ProxyConnection.PIECE_BYTES;
+    private static final int MIN_CONNECTIONS = 4 * MAX_CONNECTIONS_PER_ACCOUNT;
+    private static final int PIECES_PER_CONNECTION = 6;
+
+    /** How much a connection reads and forwards at a time. A small heap gets smaller pieces, not fewer connections. */
+    static final int PIECE_BYTES = (int)
+            Math.min(64 << 10, LimitedResource.SOCKS_CONNECTIONS.heapBytes() / MIN_CONNECTIONS / PIECES_PER_CONNECTION);
+
+    private static final int CONNECTION_BYTES = PIECES_PER_CONNECTION * PIECE_BYTES;
 
     final Timers timers;
     final Counter relayedBytes;
@@ -61,8 +69,8 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
     private final SecureRandom random = new SecureRandom();
     private final Map<Long, ProxyConnection> connections = new ConcurrentHashMap<>();
     private final Map<String, List<ProxyConnection>> pending = new ConcurrentHashMap<>();
-    private final Map<String, Integer> byAccount = new ConcurrentHashMap<>();
-    private final Map<BareJid, Integer> activations = new ConcurrentHashMap<>();
+    private final ConcurrencyLimiter byAccount = new ConcurrencyLimiter(MAX_CONNECTIONS_PER_ACCOUNT);
+    private final ConcurrencyLimiter activations = new ConcurrencyLimiter(MAX_CONNECTIONS_PER_ACCOUNT);
 
     /** Supplies the address to advertise while none is configured. */
     public interface DefaultAddress {
@@ -78,8 +86,7 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
         this.defaultAddress = defaultAddress;
         this.timers = timers;
         this.settings = new ProxySettingsStore(cluster.tables());
-        int maxConnections =
-                (int) Math.max(4 * MAX_CONNECTIONS_PER_ACCOUNT, NodeMemory.heapPercent(15) / CONNECTION_BYTES);
+        int maxConnections = (int) (LimitedResource.SOCKS_CONNECTIONS.heapBytes() / CONNECTION_BYTES);
         this.admission = new ListenerConnectionLimiter(
                 maxConnections,
                 MAX_PENDING_PER_ADDRESS,
@@ -163,6 +170,7 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
         } else {
             ProxyConnection connection = new ProxyConnection(this, channel, ticket, random.nextLong());
             connections.put(connection.id(), connection);
+            channel.config().setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(64, 1024, PIECE_BYTES));
             channel.pipeline().addLast(new SocksHandshake(connection::register), connection);
             channel.closeFuture().addListener(closed -> {
                 connection.onClosed();
@@ -196,15 +204,11 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
 
     /** Counts a connection against an account, and returns false if the account is at its limit. */
     boolean charge(String account) {
-        boolean admitted = byAccount.merge(account, 1, Integer::sum) <= MAX_CONNECTIONS_PER_ACCOUNT;
-        if (!admitted) {
-            discharge(account);
-        }
-        return admitted;
+        return byAccount.tryAcquire(account);
     }
 
     void discharge(String account) {
-        byAccount.computeIfPresent(account, (key, count) -> count == 1 ? null : count - 1);
+        byAccount.release(account);
     }
 
     private byte[] findHere(String hash) {
@@ -234,17 +238,16 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
 
     @Override
     public CompletionStage<Void> activate(String hash, BareJid account) {
-        CompletionStage<Void> done = activations.merge(account, 1, Integer::sum) > MAX_CONNECTIONS_PER_ACCOUNT
-                ? refuse(ProxyMessage.Reply.LIMIT)
-                : find(hash).thenCompose(found -> switch (found.size()) {
-                    case 0 ->
-                        refuse(StanzaError.Condition.ITEM_NOT_FOUND, "no connection to the proxy matches this stream");
-                    case 1 -> refuse(StanzaError.Condition.NOT_ALLOWED, "only one party is connected to the proxy");
-                    case 2 -> join(found.get(0), found.get(1), account.toString());
-                    default -> refuse(StanzaError.Condition.NOT_ALLOWED, "more than two connections match this stream");
-                });
-        return done.whenComplete((result, failure) ->
-                activations.computeIfPresent(account, (key, count) -> count == 1 ? null : count - 1));
+        if (!activations.tryAcquire(account.toString())) {
+            return refuse(ProxyMessage.Reply.LIMIT);
+        }
+        CompletionStage<Void> done = find(hash).thenCompose(found -> switch (found.size()) {
+            case 0 -> refuse(StanzaError.Condition.ITEM_NOT_FOUND, "no connection to the proxy matches this stream");
+            case 1 -> refuse(StanzaError.Condition.NOT_ALLOWED, "only one party is connected to the proxy");
+            case 2 -> join(found.get(0), found.get(1), account.toString());
+            default -> refuse(StanzaError.Condition.NOT_ALLOWED, "more than two connections match this stream");
+        });
+        return done.whenComplete((result, failure) -> activations.release(account.toString()));
     }
 
     private CompletionStage<List<ProxyMessage.Address>> find(String hash) {

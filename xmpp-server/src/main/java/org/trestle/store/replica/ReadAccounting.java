@@ -10,7 +10,6 @@ import org.trestle.cluster.budget.BudgetShares;
 import org.trestle.cluster.budget.KeyedRateLimiter;
 import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.cluster.time.Timers;
@@ -25,7 +24,6 @@ import org.trestle.store.StoreRequester;
 
 /** Charges reads to their principals by the data that they load: as memory that they hold, and as a rate. Thread-safe. */
 final class ReadAccounting {
-    private static final int HEAP_PERCENT = 3;
     private static final int MIN_READ_BYTES = 4 << 10;
     private static final int RECORD_OVERHEAD_BYTES = 128;
 
@@ -37,7 +35,7 @@ final class ReadAccounting {
     ReadAccounting(ReplicatedStore store, Timers timers, MeterRegistry registry) {
         this.store = store;
         this.timers = timers;
-        this.memory = new ResourceBudget(LimitedResource.STORE_READS, NodeMemory.heapPercent(HEAP_PERCENT), registry)
+        this.memory = new ResourceBudget(LimitedResource.STORE_READS, LimitedResource.STORE_READS.heapBytes(), registry)
                 .perPrincipal();
         this.rate = new KeyedRateLimiter(LimitedRate.STORE_READ_BYTES, timers::nanos)
                 .withClassTotal(LimitedRate.STORE_READ_BYTES.limit().times(2));

@@ -121,7 +121,7 @@ public final class Federation implements FederationAdminOperations {
                         worker),
                 host.context(),
                 host.isAccountDomain(),
-                new InboundLimiter(() -> policy, timers.nanos()),
+                new InboundLimiter(() -> policy, timers::nanos),
                 new ReplicatedHandledStanzaCounts(cluster, loop, standby::replicateCount),
                 new FederationMeters(host.registry()),
                 new LinkedHashSet<>());

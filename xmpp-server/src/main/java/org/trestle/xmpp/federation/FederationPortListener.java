@@ -15,11 +15,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.net.AcceptFailureBackoff;
 import org.trestle.net.EnumMetricCounters;
 import org.trestle.net.ListenerConnectionLimiter;
@@ -45,6 +47,9 @@ import org.trestle.xmpp.stream.StreamError;
  * arrive on other ports. Confined to the federation event loop.
  */
 final class FederationPortListener {
+    /** A registrable domain and its subdomains together may have 1/N of the inbound connections. */
+    private static final int REGISTRABLE_DOMAIN_SHARE_DIVISOR = 8;
+
     private static final Logger LOG = LoggerFactory.getLogger(FederationPortListener.class);
     private static final int MAX_UNAUTHENTICATED_PER_ADDRESS = 32;
     private static final int MAX_REMEMBERED_REFUSALS = 50;
@@ -201,19 +206,35 @@ final class FederationPortListener {
      */
     private void serve(EstablishedStream stream, DialbackResponder dialback) {
         String remote = stream.pair().remote();
-        List<ServerSession> existing = services.sessions().stream()
-                .filter(each -> each.isOpen()
-                        && !each.stream().initiated()
-                        && each.stream().pair().remote().equals(remote))
-                .toList();
-        if (existing.size() >= services.policy().limit(FederationLimit.CONNECTIONS_PER_DOMAIN)) {
-            existing.get(0)
-                    .close(StreamError.of(
-                            StreamError.Condition.RESOURCE_CONSTRAINT, "too many connections from " + remote));
+        String parent = Principal.registrableDomain(remote);
+        int perDomain = services.policy().limit(FederationLimit.CONNECTIONS_PER_DOMAIN);
+        int withSubdomains = Math.max(
+                perDomain, services.policy().limit(FederationLimit.CONNECTIONS) / REGISTRABLE_DOMAIN_SHARE_DIVISOR);
+        if (!closeOldest(remote::equals, perDomain, remote)) {
+            closeOldest(
+                    domain -> domain.endsWith(parent)
+                            && Principal.registrableDomain(domain).equals(parent),
+                    withSubdomains,
+                    parent);
         }
         refusals.remove(remote);
         services.meters().count(Event.ACCEPTED);
         new ServerSession(services, stream).accept(dialback, links::offer);
+    }
+
+    /** Closes the oldest inbound stream of the selected domains if they have reached the limit, and returns whether it did. */
+    private boolean closeOldest(Predicate<String> domains, int limit, String name) {
+        List<ServerSession> existing = services.sessions().stream()
+                .filter(each -> each.isOpen()
+                        && !each.stream().initiated()
+                        && domains.test(each.stream().pair().remote()))
+                .toList();
+        if (existing.size() < limit) {
+            return false;
+        }
+        existing.get(0)
+                .close(StreamError.of(StreamError.Condition.RESOURCE_CONSTRAINT, "too many connections from " + name));
+        return true;
     }
 
     private void recordRefusal(ConnectionPeer peer, String remote, String reason) {

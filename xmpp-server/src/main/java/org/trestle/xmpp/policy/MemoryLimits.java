@@ -1,5 +1,6 @@
 package org.trestle.xmpp.policy;
 
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.NodeMemory;
 
 /**
@@ -12,13 +13,13 @@ import org.trestle.cluster.budget.NodeMemory;
  * @param presence heap for the record of which recipient has seen which sender's presence
  */
 public record MemoryLimits(long sessions, long output, long replicas, long routing, long presence) {
-    /** The default limits, which are fixed percentages of this JVM's heap and direct memory. */
+    /** The default limits, which are derived from this JVM's heap and direct memory. */
     public static final MemoryLimits DEFAULT = new MemoryLimits(
-            NodeMemory.heapPercent(8),
+            LimitedResource.SESSION_MEMORY.heapBytes(),
             NodeMemory.directPercent(18),
-            NodeMemory.heapPercent(5),
-            NodeMemory.heapPercent(3),
-            NodeMemory.heapPercent(3));
+            LimitedResource.SESSION_REPLICAS.heapBytes(),
+            LimitedResource.ROUTING_QUEUES.heapBytes(),
+            LimitedResource.PRESENCE_TRACKING.heapBytes());
 
     /**
      * The largest stanza queue that is considered normal for a healthy peer, in bytes. Part of each memory budget is

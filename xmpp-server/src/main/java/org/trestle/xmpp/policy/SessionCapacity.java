@@ -1,5 +1,6 @@
 package org.trestle.xmpp.policy;
 
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.NodeMemory;
 
 /**
@@ -20,12 +21,6 @@ public record SessionCapacity(int sessions, int anonymousPerAddress, int concurr
     /** The memory outside the heap that the TLS engine of an idle connection uses. */
     private static final int DIRECT_BYTES_PER_SESSION = 10 << 10;
 
-    /**
-     * The heap size above which sessions get a larger share of the heap. Memory beyond this size is free for them,
-     * because the memory limit of the replicated state stops growing at this size.
-     */
-    private static final long LARGE_HEAP_BYTES = 2L << 30;
-
     public static final SessionCapacity DEFAULT = ofThisNode(1000);
 
     public SessionCapacity {
@@ -39,7 +34,7 @@ public record SessionCapacity(int sessions, int anonymousPerAddress, int concurr
      * that capacity.
      */
     public static SessionCapacity ofThisNode(int anonymousPerAddress) {
-        long heap = NodeMemory.heapPercent(22) + Math.max(0, NodeMemory.heapPercent(100) - LARGE_HEAP_BYTES) / 8;
+        long heap = LimitedResource.SESSIONS.heapBytes();
         int sessions =
                 (int) Math.min(heap / HEAP_BYTES_PER_SESSION, NodeMemory.directPercent(25) / DIRECT_BYTES_PER_SESSION);
         return new SessionCapacity(sessions, Math.min(anonymousPerAddress, sessions / 4), 256);

@@ -12,6 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.IpRateLimitKey;
+import org.trestle.cluster.budget.ConcurrencyLimiter;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
@@ -24,7 +25,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 public final class SessionAdmission {
     private final SessionCapacity capacity;
     private final ResourceBudget sessions;
-    private final Map<String, Integer> anonymousByAddress = new ConcurrentHashMap<>();
+    private final ConcurrencyLimiter anonymousByAddress;
     private final Map<ClientSession, String> addressBySession = new ConcurrentHashMap<>();
 
     private final Object lock = new Object();
@@ -39,6 +40,7 @@ public final class SessionAdmission {
 
     SessionAdmission(SessionCapacity capacity, MeterRegistry registry) {
         this.capacity = capacity;
+        this.anonymousByAddress = new ConcurrencyLimiter(capacity.anonymousPerAddress());
         this.sessions = new ResourceBudget(LimitedResource.SESSIONS, capacity.sessions(), registry);
     }
 
@@ -49,8 +51,7 @@ public final class SessionAdmission {
             sessions.recordRefusal();
             return retryLater("this node has no room for another session; retry later or use another node");
         }
-        if (priority == Priority.ANONYMOUS
-                && anonymousByAddress.getOrDefault(IpRateLimitKey.of(peer), 0) >= capacity.anonymousPerAddress()) {
+        if (priority == Priority.ANONYMOUS && !anonymousByAddress.admits(IpRateLimitKey.of(peer))) {
             sessions.recordRefusal();
             return retryLater("there are too many anonymous sessions from your address; retry later");
         }
@@ -79,7 +80,7 @@ public final class SessionAdmission {
         if (session.priority() == Priority.ANONYMOUS) {
             String address = IpRateLimitKey.of(session.stream().peer());
             if (addressBySession.putIfAbsent(session, address) == null) {
-                anonymousByAddress.merge(address, 1, Integer::sum);
+                anonymousByAddress.acquire(address);
             }
         }
     }
@@ -88,7 +89,7 @@ public final class SessionAdmission {
         sessions.release(1);
         String address = addressBySession.remove(session);
         if (address != null) {
-            anonymousByAddress.computeIfPresent(address, (same, count) -> count == 1 ? null : count - 1);
+            anonymousByAddress.release(address);
         }
     }
 

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class LogLimiterTest {
-    private static final int BURST = LogLimiter.Rate.WARNING.burst;
+    private static final int BURST =
+            (int) LogLimiter.Rate.WARNING.declaration.limit().burst();
 
     private final AtomicLong nanos = new AtomicLong();
     private final List<Runnable> reports = new ArrayList<>();

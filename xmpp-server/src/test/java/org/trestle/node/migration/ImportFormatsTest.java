@@ -20,6 +20,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
@@ -265,6 +267,31 @@ final class ImportFormatsTest {
         assertDamaged("prosody", "alice.dat, line 1, column 18: a record must start with");
         put("sql/users.json", "{\"username\":\n}");
         assertDamaged("sql", "sql/users.json, line 2");
+    }
+
+    @Test
+    void aParserCannotReadOrBuildMoreThanTheLimitOfARecord() {
+        String root = "<server-data xmlns='urn:xmpp:pie:0'>";
+        // The tokens never end, so only a limit inside the parser's input produces this error.
+        for (String token : List.of("<a b='", "<!--", "<![CDATA[", "<?target ")) {
+            put("export.xml", root + token + "x".repeat(5 << 20));
+            assertDamaged("export.xml", "larger than 4 MiB");
+        }
+        put(
+                "export.xml",
+                root + "<a>"
+                        + IntStream.range(0, 70_000)
+                                .mapToObj(i -> "<n" + i + "/>")
+                                .collect(Collectors.joining()));
+        assertDamaged("export.xml", "too many different names");
+
+        putAllFormats(text -> text);
+        put("dump.txt", DUMP + "{" + "[],".repeat(300_000));
+        assertDamaged("dump.txt", "larger than 16 MiB");
+        put("prosody/example%2ecom/roster/alice.dat", "return {" + "{},".repeat(300_000));
+        assertDamaged("prosody", "larger than 16 MiB");
+        put("sql/users.json", "{\"username\":\"" + "x".repeat(17 << 20));
+        assertDamaged("sql", "larger than 16 MiB");
     }
 
     @Test

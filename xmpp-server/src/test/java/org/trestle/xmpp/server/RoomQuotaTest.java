@@ -19,7 +19,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -294,7 +293,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
 
         // Each is charged twice its size, so the burst takes about three quarters of the budget.
         visitor.endpoint().loop().execute(() -> {
-            for (long sent = 0; sent < NodeMemory.heapPercent(3) * 3 / 8; sent += 60_000) {
+            for (long sent = 0; sent < LimitedResource.ROOM_REQUESTS.heapBytes() * 3 / 8; sent += 60_000) {
                 visitor.send(goodbye);
             }
         });
@@ -319,7 +318,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
                 null,
                 Jid.of(room("r") + "/" + Conference.nick(visitor)),
                 Element.of("status", "jabber:client").text("s".repeat(60_000)).build());
-        long limit = NodeMemory.heapPercent(3);
+        long limit = LimitedResource.ROOM_REQUESTS.heapBytes();
         EventLoop loop = visitor.endpoint().loop();
         CompletableFuture<Double> peak = new CompletableFuture<>();
 

@@ -51,7 +51,7 @@ final class ErlangReader implements Closeable {
     }
 
     private LuaOrErlangValue term(int depth) throws IOException {
-        in.checkDepth(depth);
+        in.startValue(depth);
         if (in.accept('#')) {
             // Skip the # prefix, so that an Erlang map is read as a flat list of its keys and values.
             in.take(ByteScanner::isWordPart);

@@ -7,23 +7,25 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import org.trestle.node.migration.source.ByteScanner;
 import org.trestle.node.migration.source.DamagedInputException;
 import org.trestle.node.migration.source.ImportSink;
 import org.trestle.node.migration.source.InputFiles;
 import org.trestle.node.migration.source.LuaOrErlangValue;
+import org.trestle.node.migration.source.RecordLimitedInput;
 import org.trestle.node.shell.ConsoleException;
 
 /** Reads tables from files named {@code TABLE.json}, which hold one JSON object per row, with or without an enclosing array. */
 final class SqlTableFiles {
     static final String SUFFIX = ".json";
 
+    private static final int MAX_COLUMNS = 1000;
     private static final JsonFactory JSON = new JsonFactory();
 
     /** Receives a row, whose columns are the named fields of the term. */
@@ -52,11 +54,13 @@ final class SqlTableFiles {
             return;
         }
         String name = directory + "/" + table + SUFFIX;
-        try (InputStream in = files.open(name);
+        RecordLimitedInput in = new RecordLimitedInput(files.open(name), ByteScanner.MAX_RECORD_BYTES);
+        try (in;
                 JsonParser json = JSON.createParser(in)) {
             for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
+                in.startRecord();
                 if (token == JsonToken.START_OBJECT) {
-                    LuaOrErlangValue row = row(json);
+                    LuaOrErlangValue row = row(json, in);
                     sink.attempt(
                             () -> name + ", line " + json.currentLocation().getLineNr(), () -> handler.accept(row));
                 } else if (token.isScalarValue()) {
@@ -69,9 +73,20 @@ final class SqlTableFiles {
         }
     }
 
+    private static LuaOrErlangValue row(JsonParser json, RecordLimitedInput in) throws IOException {
+        try {
+            return row(json);
+        } catch (IOException failure) {
+            throw in.isExceeded() ? new JsonParseException(json, "a record is larger than 16 MiB") : failure;
+        }
+    }
+
     private static LuaOrErlangValue row(JsonParser json) throws IOException {
         Map<String, LuaOrErlangValue> columns = new HashMap<>();
         for (String column = json.nextFieldName(); column != null; column = json.nextFieldName()) {
+            if (columns.size() == MAX_COLUMNS) {
+                throw new JsonParseException(json, "a row has more than " + MAX_COLUMNS + " columns");
+            }
             JsonToken value = json.nextToken();
             if (value.isScalarValue() && value != JsonToken.VALUE_NULL) {
                 columns.put(column, LuaOrErlangValue.of(json.getText()));

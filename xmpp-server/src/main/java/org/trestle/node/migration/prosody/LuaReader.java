@@ -47,7 +47,7 @@ final class LuaReader implements Closeable {
     }
 
     private LuaOrErlangValue value(int depth) throws IOException {
-        in.checkDepth(depth);
+        in.startValue(depth);
         int first = in.peekToken();
         if (first == '{') {
             return table(depth);

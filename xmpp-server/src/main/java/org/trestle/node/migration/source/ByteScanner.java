@@ -16,7 +16,10 @@ public final class ByteScanner implements Closeable {
     private static final int MAX_DEPTH = 256;
 
     /** The limit for one record, which is held in memory. It leaves room for large avatars and rosters. */
-    private static final int MAX_RECORD_BYTES = 16 << 20;
+    public static final int MAX_RECORD_BYTES = 16 << 20;
+
+    /** A parsed value takes far more memory than its text, which may have two bytes. */
+    private static final int VALUE_OVERHEAD_BYTES = 64;
 
     private final String file;
     private final InputStream in;
@@ -63,7 +66,9 @@ public final class ByteScanner implements Closeable {
         recordBytes = 0;
     }
 
-    public void checkDepth(int depth) throws DamagedInputException {
+    /** Counts a value toward the size of the record, and checks its nesting depth. */
+    public void startValue(int depth) throws DamagedInputException {
+        recordBytes += VALUE_OVERHEAD_BYTES;
         if (depth > MAX_DEPTH) {
             throw damaged("values are nested more than " + MAX_DEPTH + " levels deep");
         }

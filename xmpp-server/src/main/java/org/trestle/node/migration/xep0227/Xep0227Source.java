@@ -36,6 +36,11 @@ public final class Xep0227Source implements ImportSource {
      */
     private static final int MAX_INCLUDE_DEPTH = 3;
 
+    /** A host is the root of its file, or a child of the root. */
+    private static final int MAX_HOST_DEPTH = 2;
+
+    private static final int MAX_KEYS_PER_USER = 16;
+
     private interface UserReader {
         void read(XmlFile file, BareJid account) throws IOException, ConsoleException;
     }
@@ -93,6 +98,9 @@ public final class Xep0227Source implements ImportSource {
             hasPep |= Xep0227UserReader.isPep(file.tag());
             pepNeedsOwnPass |= hasPep && Xep0227UserReader.isConvertedToPep(file.tag());
             if (file.tag().is("scram-credentials", SCRAM)) {
+                if (keys.size() == MAX_KEYS_PER_USER) {
+                    throw file.damaged("a user has more than " + MAX_KEYS_PER_USER + " SCRAM credentials");
+                }
                 Element credentials = file.element();
                 sink.attempt(() -> "the password of " + account, () -> keys.add(key(credentials)));
             }
@@ -136,7 +144,7 @@ public final class Xep0227Source implements ImportSource {
 
         private void element(XmlFile file, @Nullable String host, int includes) throws IOException, ConsoleException {
             Element tag = file.tag();
-            if (tag.is("server-data", NAMESPACE) || tag.is("host", NAMESPACE)) {
+            if (file.depth() <= MAX_HOST_DEPTH && (tag.is("server-data", NAMESPACE) || tag.is("host", NAMESPACE))) {
                 for (int parent = file.depth(); file.nextChild(parent); ) {
                     element(file, tag.attribute("jid"), includes);
                 }

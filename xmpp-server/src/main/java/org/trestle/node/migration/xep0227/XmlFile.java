@@ -4,14 +4,18 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import javax.xml.stream.Location;
 import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamConstants;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
+import org.jspecify.annotations.Nullable;
 import org.trestle.node.migration.source.DamagedInputException;
+import org.trestle.node.migration.source.RecordLimitedInput;
 import org.trestle.xmpp.xml.Attribute;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.ElementContent;
@@ -27,15 +31,24 @@ final class XmlFile implements Closeable {
      */
     private static final int ELEMENT_OVERHEAD_CHARS = 32;
 
+    private static final String TOO_LARGE = "one record is larger than 4 MiB";
+
+    /** The parser remembers every distinct name and namespace until the end of the file. */
+    private static final int MAX_NAME_BYTES = 8 << 20;
+
+    private static final int NAME_OVERHEAD_BYTES = 128;
+
     private final String name;
-    private final InputStream in;
+    private final RecordLimitedInput in;
+    private final Set<String> names = new HashSet<>();
     private final XMLStreamReader reader;
     private int depth;
     private long elementChars;
+    private long nameBytes;
 
-    XmlFile(String name, InputStream in) throws IOException {
+    XmlFile(String name, InputStream file) throws IOException {
         this.name = name;
-        this.in = in;
+        this.in = new RecordLimitedInput(file, MAX_ELEMENT_CHARS);
         XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
         factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
         factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
@@ -70,7 +83,9 @@ final class XmlFile implements Closeable {
 
     private int next() throws IOException {
         try {
+            in.startRecord();
             int event = reader.next();
+            countNames(event);
             if (event == XMLStreamConstants.START_ELEMENT && ++depth > MAX_DEPTH) {
                 throw damaged("elements are nested more than " + MAX_DEPTH + " levels deep");
             }
@@ -80,6 +95,34 @@ final class XmlFile implements Closeable {
             return event;
         } catch (XMLStreamException invalid) {
             throw damaged(invalid);
+        }
+    }
+
+    private void countNames(int event) throws DamagedInputException {
+        if (event == XMLStreamConstants.PROCESSING_INSTRUCTION) {
+            countName(reader.getPITarget());
+        } else if (event == XMLStreamConstants.START_ELEMENT) {
+            countName(reader.getPrefix(), reader.getLocalName());
+            for (int i = 0; i < reader.getAttributeCount(); i++) {
+                countName(reader.getAttributePrefix(i), reader.getAttributeLocalName(i));
+            }
+            for (int i = 0; i < reader.getNamespaceCount(); i++) {
+                countName(reader.getNamespacePrefix(i));
+                countName(reader.getNamespaceURI(i));
+            }
+        }
+    }
+
+    private void countName(@Nullable String prefix, String localName) throws DamagedInputException {
+        countName(prefix == null || prefix.isEmpty() ? localName : prefix + ":" + localName);
+    }
+
+    private void countName(@Nullable String xmlName) throws DamagedInputException {
+        if (xmlName != null && names.add(xmlName)) {
+            nameBytes += NAME_OVERHEAD_BYTES + 4L * xmlName.length();
+            if (nameBytes > MAX_NAME_BYTES) {
+                throw damaged("the file has too many different names of elements, attributes and namespaces");
+            }
         }
     }
 
@@ -97,7 +140,7 @@ final class XmlFile implements Closeable {
         for (int i = 0; i < reader.getAttributeCount(); i++) {
             String namespace = Objects.requireNonNullElse(reader.getAttributeNamespace(i), "");
             attributes.add(new Attribute(namespace, reader.getAttributeLocalName(i), reader.getAttributeValue(i)));
-            elementChars += reader.getAttributeValue(i).length();
+            elementChars += ELEMENT_OVERHEAD_CHARS + reader.getAttributeValue(i).length();
         }
         return attributes;
     }
@@ -120,7 +163,7 @@ final class XmlFile implements Closeable {
             }
             elementChars += ELEMENT_OVERHEAD_CHARS;
             if (elementChars > MAX_ELEMENT_CHARS) {
-                throw damaged("one record is larger than 4 MiB");
+                throw damaged(TOO_LARGE);
             }
             if (event == XMLStreamConstants.START_ELEMENT || event == XMLStreamConstants.END_ELEMENT) {
                 if (!text.isEmpty()) {
@@ -154,7 +197,9 @@ final class XmlFile implements Closeable {
         String cause = String.valueOf(invalid.getMessage())
                 .replaceFirst("(?s)^ParseError.*?Message: ", "")
                 .replaceFirst("\\.$", "");
-        if (cause.contains("must start and end within the same entity")) {
+        if (in.isExceeded()) {
+            cause = TOO_LARGE;
+        } else if (cause.contains("must start and end within the same entity")) {
             cause = "the file ends inside an element; it may be truncated";
         }
         return new DamagedInputException(

@@ -9,14 +9,13 @@ import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.ConcurrencyLimiter;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
@@ -45,7 +44,7 @@ public final class SlotIssuer {
     private final Counter refusals;
     private final SecureRandom random = new SecureRandom();
     private final AccountTaskQueue queue = new AccountTaskQueue();
-    private final Map<BareJid, Integer> pending = new ConcurrentHashMap<>();
+    private final ConcurrencyLimiter pending = new ConcurrencyLimiter(MAX_PENDING_REQUESTS_PER_ACCOUNT);
 
     public SlotIssuer(
             Tables tables,
@@ -72,12 +71,12 @@ public final class SlotIssuer {
             BareJid account, String filename, long size, @Nullable String contentType) {
         String name = UploadNameSanitizer.fileName(filename);
         String type = UploadNameSanitizer.contentType(contentType);
-        CompletionStage<UploadRecord> slot = pending.merge(account, 1, Integer::sum) > MAX_PENDING_REQUESTS_PER_ACCOUNT
-                ? CompletableFuture.failedFuture(
-                        refusal("too many slot requests are in progress; retry in a moment", null))
-                : queue.submit(account, () -> reserve(account.toString(), name, size, type));
-        return slot.whenComplete((issued, failure) ->
-                        pending.computeIfPresent(account, (key, count) -> count == 1 ? null : count - 1))
+        if (!pending.tryAcquire(account.toString())) {
+            return CompletableFuture.failedFuture(
+                    refusal("too many slot requests are in progress; retry in a moment", null));
+        }
+        CompletionStage<UploadRecord> slot = queue.submit(account, () -> reserve(account.toString(), name, size, type));
+        return slot.whenComplete((issued, failure) -> pending.release(account.toString()))
                 .thenCompose(issued -> tables.awaitAppliedEverywhere().thenApply(everywhere -> issued));
     }
 

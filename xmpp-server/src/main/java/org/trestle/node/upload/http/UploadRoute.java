@@ -14,10 +14,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.attempts.IpRateLimitKey;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FailureCauses;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.BudgetShares;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.net.http.BodySink;
 import org.trestle.net.http.BodySource;
 import org.trestle.net.http.HttpRequest;
@@ -39,6 +41,9 @@ import org.trestle.node.upload.storage.UploadContentStore;
  * video and plain text is served as an attachment. The Content Security Policy sandboxes every response.
  */
 public final class UploadRoute implements HttpRoute, AutoCloseable {
+    /** The heap that one transfer buffers. Its socket buffers are in direct memory. */
+    private static final int TRANSFER_HEAP_BYTES = 128 << 10;
+
     private static final Logger LOG = LoggerFactory.getLogger(UploadRoute.class);
     private static final String METHODS = "GET, HEAD, PUT, OPTIONS";
     private static final String TOKEN_SCHEME = "Bearer ";
@@ -52,7 +57,7 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
 
     private final HttpFileTransferDependencies context;
     private final UploadSettingsStore settings;
-    private final TransferLimiter limiter;
+    private final BudgetShares transfers;
     private final PeerLogLimiter warnings = new PeerLogLimiter();
 
     public UploadRoute(
@@ -63,7 +68,11 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
             Supplier<Instant> clock,
             MeterRegistry registry) {
         this.settings = settings;
-        this.limiter = new TransferLimiter(registry);
+        this.transfers = new ResourceBudget(
+                        LimitedResource.FILE_TRANSFERS,
+                        LimitedResource.FILE_TRANSFERS.heapBytes() / TRANSFER_HEAP_BYTES,
+                        registry)
+                .perPrincipal();
         this.context = new HttpFileTransferDependencies(
                 cluster,
                 store,
@@ -146,7 +155,8 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
         if (refusal != null) {
             throw new RefusedException(refusal);
         }
-        Runnable endTransfer = limiter.begin(Objects.requireNonNull(slot).account(), Priority.RESERVED);
+        Runnable endTransfer =
+                transfers.tryHold(Principal.account(Objects.requireNonNull(slot).account()), 1);
         if (endTransfer == null) {
             throw new RefusedException(tooManyTransfers());
         }
@@ -222,7 +232,8 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
                     error(HttpResponseStatus.REQUESTED_RANGE_NOT_SATISFIABLE, "the range is outside the file")
                             .with(HttpHeaderNames.CONTENT_RANGE, "bytes */" + upload.size()));
         }
-        Runnable endTransfer = limiter.begin(IpRateLimitKey.of(request.client()), Priority.ANONYMOUS);
+        Runnable endTransfer =
+                transfers.tryHold(Principal.unauthenticated(request.peer().network()), 1);
         if (endTransfer == null) {
             return HttpRoute.now(tooManyTransfers());
         }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.federation.link.LinkOwnerNodeStore.Owner;
 import org.trestle.xmpp.federation.policy.DomainPair;
@@ -60,7 +61,7 @@ final class DomainLink {
 
     private final OutboundLinkDependencies services;
     private final DomainPair pair;
-    private final @Nullable Jid creator;
+    private final Principal creator;
     private final LinkFailoverBuffer buffer;
 
     /**
@@ -90,8 +91,8 @@ final class DomainLink {
     private long lastLogIndex;
     private int lastLogNumber;
 
-    /** @param creator the local address whose stanza caused this link to be created, or null */
-    DomainLink(OutboundLinkDependencies services, DomainPair pair, @Nullable Jid creator) {
+    /** @param creator the principal to which this node charges the link */
+    DomainLink(OutboundLinkDependencies services, DomainPair pair, Principal creator) {
         this.services = services;
         this.pair = pair;
         this.creator = creator;
@@ -150,7 +151,8 @@ final class DomainLink {
     void derivedFromLog(Stanza stanza, long logIndex) {
         lastLogNumber = logIndex == lastLogIndex ? lastLogNumber + 1 : 1;
         lastLogIndex = logIndex;
-        QueuedStanza queued = new QueuedStanza(stanza, "", lastLogNumber, logIndex, services.federation.nanos());
+        QueuedStanza queued = new QueuedStanza(
+                stanza, services.payerOf(stanza), "", lastLogNumber, logIndex, services.federation.nanos());
         usedNanos = queued.queuedNanos();
         if (sender != null) {
             sender.append(queued);
@@ -277,7 +279,8 @@ final class DomainLink {
                     // These stanzas are sent before buffered ones that were numbered earlier.
                     StanzaSequence resent = new StanzaSequence();
                     long now = services.federation.nanos();
-                    unacknowledged.forEach(stanza -> buffer.addReturned(resent.next(stanza.stanza(), now)));
+                    unacknowledged.forEach(
+                            stanza -> buffer.addReturned(resent.next(stanza.stanza(), stanza.principal(), now)));
                 } else {
                     relayUntilNanos = services.federation.nanos() + RELAY_PERIOD.toNanos();
                 }
@@ -516,12 +519,14 @@ final class DomainLink {
         return sender;
     }
 
-    /**
-     * Returns whether this link was created for a stanza from {@code address} and has not connected to the remote
-     * server yet.
-     */
-    boolean isPendingFor(Jid address) {
-        return address.equals(creator) && (owner == null || (sender != null && !sender.hasConnected()));
+    /** Returns whether this link is charged to this payer and has not connected to the remote server yet. */
+    boolean isPendingFor(Principal principal) {
+        return principal.payers().equals(creator.payers())
+                && (owner == null || (sender != null && !sender.hasConnected()));
+    }
+
+    Principal creator() {
+        return creator;
     }
 
     DomainPair pair() {

@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.federation.connect.ConnectionStepResult;
 import org.trestle.xmpp.federation.connect.EstablishedStream;
@@ -108,7 +109,9 @@ final class LinkSender {
         queue.presences()
                 .recipientsOf(session)
                 .forEach(to -> append(services.sessionEndSequence.next(
-                        Presence.of(Presence.Type.UNAVAILABLE, session, to), services.federation.nanos())));
+                        Presence.of(Presence.Type.UNAVAILABLE, session, to),
+                        Principal.account(session.bareJid().toString()),
+                        services.federation.nanos())));
     }
 
     /**

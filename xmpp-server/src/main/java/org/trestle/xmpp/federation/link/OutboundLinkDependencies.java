@@ -1,11 +1,13 @@
 package org.trestle.xmpp.federation.link;
 
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
-import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.BudgetShares;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.federation.policy.DomainPair;
@@ -14,6 +16,8 @@ import org.trestle.xmpp.federation.session.FederationMeters.Event;
 import org.trestle.xmpp.federation.session.S2sSessionDependencies;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -24,11 +28,14 @@ final class OutboundLinkDependencies {
             StanzaError.Condition.RESOURCE_CONSTRAINT,
             "too much is queued for the recipient's server; try again later");
 
+    private static final int SMALL_SENDER_DIVISOR = 256;
+    private static final int RESERVED_QUEUE_DIVISOR = 16;
+
     final S2sSessionDependencies federation;
     final Cluster cluster;
     final LinkOwnerNodeStore owners;
     final StandbyNodeFrameSender standby;
-    final ResourceBudget budget;
+    final BudgetShares budget;
     final BackgroundTaskHealth claims;
 
     /**
@@ -56,7 +63,7 @@ final class OutboundLinkDependencies {
         this.cluster = cluster;
         this.owners = new LinkOwnerNodeStore(cluster.tables());
         this.standby = standby;
-        this.budget = budget;
+        this.budget = budget.perPrincipal();
         this.claims = claims;
     }
 
@@ -69,15 +76,32 @@ final class OutboundLinkDependencies {
     }
 
     /**
-     * Returns whether a queue that holds {@code queued} bytes has room for the stanza. Part of the node's memory budget
-     * is reserved for short queues, so that the long queues of slow peers cannot block delivery to other peers.
+     * Returns the principal that pays for an outbound stanza. It depends only on the stanza, so that every node that
+     * queues the stanza charges the same principal. An account pays for what it sends. The remote recipient pays for what
+     * the server answers in an account's name, and for what rooms and other services send to it.
+     */
+    Principal payerOf(Stanza stanza) {
+        Jid from = Objects.requireNonNull(stanza.from());
+        Jid to = Objects.requireNonNull(stanza.to());
+        boolean isAnswer =
+                from instanceof BareJid && (stanza.isError() || (stanza instanceof Iq iq && !iq.isRequest()));
+        return from.local() != null && !isAnswer && federation.isAccountDomain().test(from.domain())
+                ? Principal.account(from.bare().toString())
+                : Principal.remote(to.bare().toString(), to.domain());
+    }
+
+    /**
+     * Returns whether a queue that holds {@code queued} bytes, and the share of the stanza's principal, have room for the
+     * stanza. The end of each queue is reserved for principals that have queued little.
      */
     boolean admits(QueuedStanza stanza, long queued) {
         long limit = maxQueueBytes();
-        boolean fits = (queued == 0 || queued + stanza.bytes() <= limit)
-                && budget.admits(stanza.bytes(), queued < limit / 64 ? Priority.RESERVED : Priority.ANONYMOUS);
+        long reserved =
+                budget.held(stanza.principal()) > limit / SMALL_SENDER_DIVISOR ? limit / RESERVED_QUEUE_DIVISOR : 0;
+        boolean fits = (queued == 0 || queued + stanza.bytes() <= limit - reserved)
+                && budget.admits(stanza.principal(), stanza.bytes());
         if (!fits) {
-            budget.recordRefusal();
+            budget.budget().recordRefusal();
         }
         return fits;
     }

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.federation.link;
 
-import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -23,8 +22,9 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.budget.BudgetShares;
 import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -40,6 +40,7 @@ import org.trestle.xmpp.federation.stream.ServerStreamElements;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaCodec;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -51,13 +52,12 @@ import org.trestle.xmpp.stanza.StanzaError;
  */
 public final class OutboundLinks implements FederationGateway {
     private static final Logger LOG = LoggerFactory.getLogger(OutboundLinks.class);
-    private static final int HEAP_PERCENT = 5;
 
     /**
-     * The maximum number of not yet connected links that one account's stanzas may create. It keeps one account from
-     * using up the cluster's limit on links.
+     * The maximum number of not yet connected links that one payer may create. Each of them costs DNS lookups and
+     * connection attempts.
      */
-    private static final int MAX_PENDING_LINKS_PER_ACCOUNT = 100;
+    private static final int MAX_PENDING_LINKS_PER_PAYER = 100;
 
     private static final int SESSION_CHECK_TICKS = 10;
 
@@ -80,7 +80,7 @@ public final class OutboundLinks implements FederationGateway {
     private final S2sSessionDependencies federation;
     private final Map<DomainPair, DomainLink> links = new HashMap<>();
     private final List<ListenerRegistration> subscriptions = new ArrayList<>();
-    private final Counter refusedLinks;
+    private final BudgetShares linkShares;
     private volatile int size;
     private boolean closed;
     private int ticks;
@@ -95,10 +95,10 @@ public final class OutboundLinks implements FederationGateway {
                 federation,
                 cluster,
                 standby,
-                new ResourceBudget(LimitedResource.FEDERATION_QUEUES, NodeMemory.heapPercent(HEAP_PERCENT), registry),
+                new ResourceBudget(
+                        LimitedResource.FEDERATION_QUEUES, LimitedResource.FEDERATION_QUEUES.heapBytes(), registry),
                 new BackgroundTaskHealth("federation-links", registry));
-        this.refusedLinks =
-                ResourceBudget.observe(LimitedResource.FEDERATION_LINKS, () -> size, this::maxLinks, registry);
+        this.linkShares = new ResourceBudget(LimitedResource.FEDERATION_LINKS, maxLinks(), registry).perPrincipal();
     }
 
     private int maxLinks() {
@@ -147,10 +147,11 @@ public final class OutboundLinks implements FederationGateway {
 
     private DomainLink link(DomainPair pair) {
         DomainLink link = links.get(pair);
-        return link == null ? add(pair, null) : link;
+        return link == null ? add(pair, Principal.SERVER) : link;
     }
 
-    private DomainLink add(DomainPair pair, @Nullable Jid creator) {
+    private DomainLink add(DomainPair pair, Principal creator) {
+        linkShares.acquire(creator, 1);
         DomainLink link = new DomainLink(services, pair, creator);
         links.put(pair, link);
         size = links.size();
@@ -161,19 +162,18 @@ public final class OutboundLinks implements FederationGateway {
      * Returns the link for a pair of domains, and creates it if necessary. Returns null if a new link would exceed a
      * limit.
      */
-    private @Nullable DomainLink admit(DomainPair pair, @Nullable Jid sender) {
+    private @Nullable DomainLink admit(DomainPair pair, Principal creator) {
         DomainLink link = links.get(pair);
         if (link != null) {
             return link;
         }
-        Jid creator = sender == null ? null : sender.bare();
-        if (links.size() >= maxLinks()
-                || (creator != null
-                        && links.values().stream()
-                                        .filter(each -> each.isPendingFor(creator))
-                                        .count()
-                                >= MAX_PENDING_LINKS_PER_ACCOUNT)) {
-            refusedLinks.increment();
+        linkShares.budget().setLimit(maxLinks());
+        if (!linkShares.admits(creator, 1)
+                || links.values().stream()
+                                .filter(each -> each.isPendingFor(creator))
+                                .count()
+                        >= MAX_PENDING_LINKS_PER_PAYER) {
+            linkShares.budget().recordRefusal();
             return null;
         }
         return add(pair, creator);
@@ -207,7 +207,12 @@ public final class OutboundLinks implements FederationGateway {
             return TOO_LARGE;
         }
         int bytes = stanza.footprint();
-        if (!services.budget.tryAcquire(bytes, Priority.RESERVED)) {
+        Principal payer = services.payerOf(stanza);
+        // Unavailable presence may exceed its sender's share; see LinkSender.isEndOfPresence.
+        Principal inTransit = stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE
+                ? Principal.SERVER
+                : payer;
+        if (!services.budget.tryAcquire(inTransit, bytes)) {
             return OutboundLinkDependencies.QUEUE_FULL;
         }
         // Choose the sequence number by which duplicates are detected. A stanza that a client has sent keeps the
@@ -217,11 +222,12 @@ public final class OutboundLinks implements FederationGateway {
         int number = isSendersOwn ? origin.sequenceNumber() : 0;
         CompletableFuture<Void> handled = deferAcknowledgement(source);
         federation.execute(() -> {
-            services.budget.release(bytes);
+            services.budget.release(inTransit, bytes);
             QueuedStanza queued = number == 0
-                    ? services.routedSequence.next(stanza, federation.nanos())
-                    : new QueuedStanza(stanza, sequenceId, number, 0, federation.nanos());
-            DomainLink link = closed ? null : admit(pair, from);
+                    ? services.routedSequence.next(stanza, payer, federation.nanos())
+                    : new QueuedStanza(stanza, payer, sequenceId, number, 0, federation.nanos());
+            DomainLink link =
+                    closed ? null : admit(pair, source instanceof Endpoint sender ? sender.principal() : payer);
             if (link == null) {
                 services.bounce(queued, closed ? FederationGateway.notReachable(stanza) : TOO_MANY_LINKS);
             } else if (link.submit(queued, source, handled)) {
@@ -294,7 +300,7 @@ public final class OutboundLinks implements FederationGateway {
     public void receive(NodeId from, ByteBuf frame, boolean senderLost) {
         FederationFrameType kind = FederationFrameType.read(frame);
         if (kind == FederationFrameType.FORWARD || kind == FederationFrameType.APPEND) {
-            QueuedStanza stanza = QueuedStanza.read(frame, federation.nanos());
+            QueuedStanza stanza = QueuedStanza.read(frame, services::payerOf, federation.nanos());
             DomainPair pair = DomainPair.ofOutbound(stanza.stanza());
             if (kind == FederationFrameType.APPEND) {
                 execute(() -> link(pair).replicateAppend(from, stanza));
@@ -321,7 +327,7 @@ public final class OutboundLinks implements FederationGateway {
         if (FederationFrameType.read(frame) != FederationFrameType.FORWARD) {
             return; // Ignore a returned replication frame: a new standby node gets the whole queue anyway.
         }
-        QueuedStanza stanza = QueuedStanza.read(frame, federation.nanos());
+        QueuedStanza stanza = QueuedStanza.read(frame, services::payerOf, federation.nanos());
         Runnable task = () -> link(DomainPair.ofOutbound(stanza.stanza())).returned(stanza);
         if (federation.loop().inEventLoop() && !closed) {
             task.run();
@@ -335,13 +341,15 @@ public final class OutboundLinks implements FederationGateway {
      * so that the link can send on it.
      */
     public void offer(ServerSession stream) {
-        DomainLink link = closed ? null : admit(stream.stream().pair(), null);
+        DomainPair pair = stream.stream().pair();
+        DomainLink link = closed ? null : admit(pair, Principal.remote(pair.remote(), pair.remote()));
         if (link != null) {
             link.offer(stream);
         }
     }
 
     public void policyChanged() {
+        linkShares.budget().setLimit(maxLinks());
         forEachSender(LinkSender::policyChanged);
     }
 
@@ -368,6 +376,7 @@ public final class OutboundLinks implements FederationGateway {
         for (DomainLink link : List.copyOf(links.values())) {
             if (!link.tick(now, up, crowded)) {
                 links.remove(link.pair());
+                linkShares.release(link.creator(), 1);
             }
         }
         size = links.size();

@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.cluster.budget.BudgetShares;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaCodec;
@@ -29,7 +29,7 @@ final class OutboundQueue {
      */
     private int handled;
 
-    OutboundQueue(ResourceBudget budget) {
+    OutboundQueue(BudgetShares budget) {
         this.stanzas = new StanzaBuffer(budget);
         this.presences = new RemotePresenceRecipients(budget);
     }

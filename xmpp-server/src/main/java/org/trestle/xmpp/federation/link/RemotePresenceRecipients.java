@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.BudgetShares;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Presence;
@@ -20,10 +21,14 @@ final class RemotePresenceRecipients {
     private static final int ENTRY_BYTES = 160;
 
     private final Map<FullJid, Set<Jid>> recipients = new HashMap<>();
-    private final ResourceBudget budget;
+    private final BudgetShares budget;
 
-    RemotePresenceRecipients(ResourceBudget budget) {
+    RemotePresenceRecipients(BudgetShares budget) {
         this.budget = budget;
+    }
+
+    private static Principal payer(FullJid from) {
+        return Principal.account(from.bareJid().toString());
     }
 
     /** Returns the memory that is needed to track one recipient of presence, in bytes. */
@@ -45,7 +50,7 @@ final class RemotePresenceRecipients {
         } else if (presence.type() == Presence.Type.UNAVAILABLE) {
             Set<Jid> known = recipients.get(from);
             if (known != null && known.remove(to)) {
-                budget.release(bytes(to));
+                budget.release(payer(from), bytes(to));
                 if (known.isEmpty()) {
                     recipients.remove(from);
                 }
@@ -58,10 +63,10 @@ final class RemotePresenceRecipients {
      * budget for federation queues is half used, because the second half is reserved for stanzas.
      */
     void add(FullJid from, Jid to) {
-        if (!budget.admits(bytes(to), Priority.UNAUTHENTICATED)) {
-            budget.recordRefusal();
+        if (!budget.budget().admits(bytes(to), Priority.UNAUTHENTICATED) || !budget.admits(payer(from), bytes(to))) {
+            budget.budget().recordRefusal();
         } else if (recipients.computeIfAbsent(from, first -> new HashSet<>(2)).add(to)) {
-            budget.acquire(bytes(to));
+            budget.acquire(payer(from), bytes(to));
         }
     }
 
@@ -82,7 +87,7 @@ final class RemotePresenceRecipients {
     }
 
     void clear() {
-        recipients.values().forEach(all -> all.forEach(to -> budget.release(bytes(to))));
+        recipients.forEach((from, all) -> all.forEach(to -> budget.release(payer(from), bytes(to))));
         recipients.clear();
     }
 }

@@ -6,7 +6,7 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Predicate;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.cluster.budget.BudgetShares;
 
 /**
  * A first-in, first-out list of stanzas whose size counts against the node's memory budget for federation. Not
@@ -14,10 +14,10 @@ import org.trestle.cluster.budget.ResourceBudget;
  */
 final class StanzaBuffer {
     private final Deque<QueuedStanza> stanzas = new ArrayDeque<>(0);
-    private final ResourceBudget budget;
+    private final BudgetShares budget;
     private long bytes;
 
-    StanzaBuffer(ResourceBudget budget) {
+    StanzaBuffer(BudgetShares budget) {
         this.budget = budget;
     }
 
@@ -25,14 +25,14 @@ final class StanzaBuffer {
         int size = stanza.bytes();
         stanzas.add(stanza);
         bytes += size;
-        budget.acquire(size);
+        budget.acquire(stanza.principal(), size);
     }
 
     QueuedStanza remove() {
         QueuedStanza first = stanzas.remove();
         int size = first.bytes();
         bytes -= size;
-        budget.release(size);
+        budget.release(first.principal(), size);
         return first;
     }
 

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.federation.link;
 
+import org.trestle.cluster.budget.Principal;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
 
@@ -12,7 +13,7 @@ final class StanzaSequence {
     private final String id = "node-" + StreamLevelXmlBuilder.newId().substring(0, 12);
     private int number;
 
-    QueuedStanza next(Stanza stanza, long nowNanos) {
-        return new QueuedStanza(stanza, id, ++number, 0, nowNanos);
+    QueuedStanza next(Stanza stanza, Principal principal, long nowNanos) {
+        return new QueuedStanza(stanza, principal, id, ++number, 0, nowNanos);
     }
 }

@@ -1,88 +1,74 @@
 package org.trestle.xmpp.federation.session;
 
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.KeyedRateLimiter;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.cluster.budget.RateLimit;
 import org.trestle.xmpp.federation.policy.FederationLimit;
 import org.trestle.xmpp.federation.policy.FederationPolicy;
 
 /**
- * Limits the inbound traffic of remote domains, per domain and in total: the rate at which they send, and the daily
- * volume of stanzas that this server may have to store. If a federation rule exists for a domain, its subdomains share
- * that domain's limits. Confined to the federation event loop.
+ * Limits the inbound traffic of other servers, per registrable domain and in total: the rate at which they send, and the
+ * daily volume of stanzas that this server may have to store. Confined to the federation event loop.
  */
 public final class InboundLimiter {
-    /**
-     * The maximum number of remote domains whose usage is tracked. A domain that is evicted loses its own counters, but
-     * is still subject to the limits on the total traffic.
-     */
-    private static final int MAX_DOMAINS = 10_000;
-
     /** A peer may send this many seconds' worth of its rate at once. */
     private static final int BURST_SECONDS = 4;
 
-    private record Usage(ByteRateLimiter rate, ByteRateLimiter stored) {
-        Usage(long now) {
-            this(
-                    new ByteRateLimiter(Duration.ofSeconds(BURST_SECONDS), now),
-                    new ByteRateLimiter(Duration.ofDays(1), now));
-        }
-    }
-
     private final Supplier<FederationPolicy> policy;
-    private final Usage total;
-    private final Map<String, Usage> byDomain = new LinkedHashMap<>(16, 0.75f, true) {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Usage> eldest) {
-            return size() > MAX_DOMAINS;
-        }
-    };
+    private final Allowance rate;
+    private final Allowance stored;
 
-    public InboundLimiter(Supplier<FederationPolicy> policy, long nowNanos) {
-        this.policy = policy;
-        this.total = new Usage(nowNanos);
+    /** A limit per domain with a total. Its counts start again when an operator changes either. */
+    private static final class Allowance {
+        private final Duration period;
+        private final LongSupplier nanos;
+        private @Nullable KeyedRateLimiter limiter;
+        private long totalBytes;
+
+        Allowance(Duration period, LongSupplier nanos) {
+            this.period = period;
+            this.nanos = nanos;
+        }
+
+        KeyedRateLimiter of(long perDomain, long total) {
+            if (limiter == null || limiter.limit().burst() != perDomain || totalBytes != total) {
+                limiter = new KeyedRateLimiter(new RateLimit(perDomain, period), nanos)
+                        .withClassTotal(new RateLimit(total, period));
+                totalBytes = total;
+            }
+            return limiter;
+        }
     }
 
-    private Usage usage(String domain, long now) {
-        Usage known = byDomain.get(domain);
-        if (known == null) {
-            known = new Usage(now);
-            byDomain.put(domain, known);
-        }
-        return known;
+    public InboundLimiter(Supplier<FederationPolicy> policy, LongSupplier nanos) {
+        this.policy = policy;
+        this.rate = new Allowance(Duration.ofSeconds(BURST_SECONDS), nanos);
+        this.stored = new Allowance(Duration.ofDays(1), nanos);
     }
 
     /** Charges received bytes, and returns how long to stop reading from the peer, in nanoseconds. */
-    long received(String domain, int bytes, long now) {
-        ByteRateLimiter own = usage(domain, now).rate();
-        FederationPolicy current = policy.get();
-        long delay = Math.max(
-                own.delayNanos(bytes, ((long) current.limit(FederationLimit.RATE_KIB) << 10) * BURST_SECONDS, now),
-                total.rate()
-                        .delayNanos(
-                                bytes,
-                                ((long) current.limit(FederationLimit.TOTAL_RATE_KIB) << 10) * BURST_SECONDS,
-                                now));
-        own.charge(bytes);
-        total.rate().charge(bytes);
-        return delay;
+    long received(Principal peer, int bytes) {
+        KeyedRateLimiter limiter = rate.of(
+                (limit(FederationLimit.RATE_KIB) << 10) * BURST_SECONDS,
+                (limit(FederationLimit.TOTAL_RATE_KIB) << 10) * BURST_SECONDS);
+        limiter.charge(peer, bytes);
+        return limiter.delayNanos(peer);
     }
 
     /**
      * Counts a stanza that this server may have to store against the daily quotas. Returns false, and counts nothing,
      * if it would exceed a quota.
      */
-    boolean admitsStored(String domain, int bytes, long now) {
-        ByteRateLimiter own = usage(domain, now).stored();
-        FederationPolicy current = policy.get();
-        if (own.delayNanos(bytes, (long) current.limit(FederationLimit.STORED_MIB) << 20, now) > 0
-                || total.stored().delayNanos(bytes, (long) current.limit(FederationLimit.TOTAL_STORED_MIB) << 20, now)
-                        > 0) {
-            return false;
-        }
-        own.charge(bytes);
-        total.stored().charge(bytes);
-        return true;
+    boolean admitsStored(Principal peer, int bytes) {
+        return stored.of(limit(FederationLimit.STORED_MIB) << 20, limit(FederationLimit.TOTAL_STORED_MIB) << 20)
+                .tryAcquire(peer, bytes);
+    }
+
+    private long limit(FederationLimit limit) {
+        return policy.get().limit(limit);
     }
 }

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.xmpp.endpoint.PendingCommits;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.session.FederationMeters.Event;
@@ -67,11 +68,8 @@ final class InboundStanzaHandler {
     private final StanzaReader reader = StanzaReader.ofServer();
     private final PendingCommits pendingCommits = new PendingCommits();
 
-    /**
-     * Maps each authenticated remote domain to the domain whose rate limit and quota it uses: itself or a parent
-     * domain.
-     */
-    private final Map<String, String> domains = new HashMap<>(2);
+    /** Maps each authenticated remote domain to the principal whose rate limit and quota it uses. */
+    private final Map<String, Principal> domains = new HashMap<>(2);
 
     private final Map<Jid, FederatedStanzaSender> serviceSenders = new LinkedHashMap<>(4, 0.75f, true) {
         @Override
@@ -99,7 +97,9 @@ final class InboundStanzaHandler {
 
     /** Accepts stanzas from one more domain. */
     void authorize(String domain) {
-        domains.put(domain, services.policy().rule(domain).domain());
+        // If a rule names a parent of the registrable domain, all domains below that parent share one allowance.
+        domains.put(
+                domain, Principal.remote(domain, services.policy().rule(domain).domain()));
     }
 
     Set<String> domains() {
@@ -179,14 +179,13 @@ final class InboundStanzaHandler {
 
     void handle(Token.Child child) {
         StanzaParseResult result = reader.read(child);
-        long now = services.nanos();
         int cost = child.content().length + STANZA_OVERHEAD_BYTES;
         if (result instanceof StanzaParseResult.Valid valid) {
             Stanza stanza = valid.stanza();
             if (!hasValidAddresses(stanza.from(), stanza.to())) {
                 return;
             }
-            route(ContentNamespace.inbound(stanza), cost, now);
+            route(ContentNamespace.inbound(stanza), cost);
         } else if (result instanceof StanzaParseResult.Refused refused) {
             Stanza reply = refused.reply();
             services.meters().count(Event.STANZA_REFUSED);
@@ -208,7 +207,7 @@ final class InboundStanzaHandler {
         }
         received++;
         total++;
-        applyRateLimit(cost, now);
+        applyRateLimit(cost);
     }
 
     /** Ends the stream unless the stanza is from an authenticated domain to a federated one (RFC 6120 8.1.1.2, 8.1.2.2). */
@@ -226,7 +225,7 @@ final class InboundStanzaHandler {
         return false;
     }
 
-    private void route(Stanza stanza, int cost, long now) {
+    private void route(Stanza stanza, int cost) {
         Jid from = Objects.requireNonNull(stanza.from());
         Jid to = Objects.requireNonNull(stanza.to());
         boolean toAccounts = services.isAccountDomain().test(to.domain());
@@ -237,7 +236,7 @@ final class InboundStanzaHandler {
                 && !PUBLIC_REQUESTS.contains(String.valueOf(iq.content().firstNamespace()))) {
             refuse(stanza, StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
         } else if (mayBeStored(stanza, toAccounts)
-                && !services.limiter().admitsStored(Objects.requireNonNull(domains.get(from.domain())), cost, now)) {
+                && !services.limiter().admitsStored(Objects.requireNonNull(domains.get(from.domain())), cost)) {
             refuse(stanza, OVER_QUOTA);
         } else {
             services.meters().count(Event.STANZA_RECEIVED);
@@ -248,7 +247,9 @@ final class InboundStanzaHandler {
     /** Returns whether the stanza can end up in an archive, in offline storage, in a roster or in a service's data. */
     private static boolean mayBeStored(Stanza stanza, boolean toAccounts) {
         if (stanza instanceof Message message) {
-            return !message.isError() && !(toAccounts && message.type() == Message.Type.GROUPCHAT);
+            return !message.isError()
+                    && !(toAccounts
+                            && (message.type() == Message.Type.GROUPCHAT || message.type() == Message.Type.HEADLINE));
         }
         if (stanza instanceof Presence presence) {
             return presence.type() == Presence.Type.SUBSCRIBE;
@@ -294,8 +295,9 @@ final class InboundStanzaHandler {
     }
 
     /** Charges input to the rate limit, and pauses the connection if the peer is too fast. Nothing is dropped. */
-    void applyRateLimit(int bytes, long now) {
-        long delay = services.limiter().received(domains.getOrDefault(pair.remote(), pair.remote()), bytes, now);
+    void applyRateLimit(int bytes) {
+        Principal peer = domains.get(pair.remote());
+        long delay = services.limiter().received(peer == null ? streamSender.principal() : peer, bytes);
         if (delay >= MIN_PAUSE_NANOS) {
             Object holder = new Object();
             services.meters().count(Event.RATE_LIMITED);

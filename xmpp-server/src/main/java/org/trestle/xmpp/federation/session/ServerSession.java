@@ -173,7 +173,7 @@ public final class ServerSession implements ServerConnection.Handler {
             inbound.handle(child);
             return;
         }
-        inbound.applyRateLimit(NONZA_BYTES + child.content().length, services.nanos());
+        inbound.applyRateLimit(NONZA_BYTES + child.content().length);
     }
 
     /**

@@ -15,7 +15,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
 import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.jid.BareJid;
@@ -55,8 +54,10 @@ final class ConcurrentJoinLimiter {
      */
     record Limits(long stanzas, long bytes) {
         static Limits ofThisNode() {
-            long heap = NodeMemory.heapPercent(2);
-            return new Limits(Math.min(50_000, heap / HEAP_BYTES_PER_STANZA), heap);
+            // The stanzas that joins cause wait in the queues of sessions, and may fill a quarter of that budget.
+            long heap = LimitedResource.ROOM_JOINS.heapBytes();
+            return new Limits(
+                    Math.min(50_000, LimitedResource.SESSION_MEMORY.heapBytes() / 4 / HEAP_BYTES_PER_STANZA), heap);
         }
     }
 

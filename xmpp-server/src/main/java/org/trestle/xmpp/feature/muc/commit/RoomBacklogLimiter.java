@@ -1,11 +1,10 @@
 package org.trestle.xmpp.feature.muc.commit;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import java.util.Map;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
+import org.trestle.cluster.budget.BudgetShares;
 import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -20,7 +19,6 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * stanzas are refused. Thread-safe.
  */
 public final class RoomBacklogLimiter {
-    private static final int HEAP_PERCENT = 3;
     private static final int STANZA_OVERHEAD_BYTES = 512;
 
     /**
@@ -33,14 +31,15 @@ public final class RoomBacklogLimiter {
     private static final int BACKPRESSURE_SENDER_BYTES = 256 << 10;
 
     private final ResourceBudget budget;
-    private final Map<String, Long> senders = new ConcurrentHashMap<>();
+    private final BudgetShares shares;
 
     public RoomBacklogLimiter(MeterRegistry registry) {
-        this(NodeMemory.heapPercent(HEAP_PERCENT), registry);
+        this(LimitedResource.ROOM_REQUESTS.heapBytes(), registry);
     }
 
     RoomBacklogLimiter(long limit, MeterRegistry registry) {
         this.budget = new ResourceBudget(LimitedResource.ROOM_REQUESTS, limit, registry);
+        this.shares = budget.perPrincipal();
     }
 
     /**
@@ -54,14 +53,8 @@ public final class RoomBacklogLimiter {
     /** Refuses a stanza that does not fit into the backlog. */
     void admit(Stanza stanza, Endpoint sender) throws RoomException {
         long weight = weight(stanza);
-        long waiting = senders.getOrDefault(sender.id(), 0L);
-        if (waiting + weight <= GUARANTEED_SENDER_BYTES) {
-            return;
-        }
-        // A sender that keeps sending despite backpressure gets the lowest priority, so it is refused before other
-        // senders.
-        boolean flooding = waiting > BACKPRESSURE_SENDER_BYTES && sender.priority() != Priority.RESERVED;
-        if (budget.admits(weight, flooding ? Priority.UNAUTHENTICATED : sender.priority())) {
+        long waiting = shares.held(sender.principal());
+        if (waiting + weight <= GUARANTEED_SENDER_BYTES || shares.admits(sender.principal(), weight)) {
             return;
         }
         if (stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
@@ -88,14 +81,13 @@ public final class RoomBacklogLimiter {
     void track(Stanza stanza, Endpoint sender, CompletionStage<?> done) {
         sender.deferAckUntil(done);
         long weight = weight(stanza);
-        budget.acquire(weight);
-        boolean held = senders.merge(sender.id(), weight, Long::sum) > BACKPRESSURE_SENDER_BYTES;
+        Principal principal = sender.principal();
+        boolean held = shares.acquire(principal, weight) > BACKPRESSURE_SENDER_BYTES;
         if (held) {
             sender.pauseReading(done);
         }
         done.whenComplete((result, failure) -> {
-            senders.computeIfPresent(sender.id(), (id, bytes) -> bytes == weight ? null : bytes - weight);
-            budget.release(weight);
+            shares.release(principal, weight);
             if (held) {
                 sender.resumeReading(done);
             }

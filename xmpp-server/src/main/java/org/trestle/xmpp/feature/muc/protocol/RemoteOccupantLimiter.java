@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
@@ -16,7 +17,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 
 /**
  * Limits the room memory that users of other servers can occupy. They may not create rooms, and the number of remote
- * occupants is limited per domain and in total. Thread-safe.
+ * occupants is limited per registrable domain and in total. Thread-safe.
  */
 public final class RemoteOccupantLimiter implements RoomListener {
     private record Seat(BareJid room, String session) {}
@@ -63,18 +64,18 @@ public final class RemoteOccupantLimiter implements RoomListener {
     }
 
     private boolean admits(Jid user) {
-        return federation.get().admitsOccupant(counts.getOrDefault(user.domain(), 0), domains.size());
+        return federation
+                .get()
+                .admitsOccupant(counts.getOrDefault(Principal.registrableDomain(user.domain()), 0), domains.size());
     }
 
     @Override
     public void onJoined(BareJid room, Occupant occupant, boolean isLocal) {
         if (FederationGateway.isRemoteSession(occupant.session())) {
+            String domain = Principal.registrableDomain(occupant.jid().domain());
             synchronized (lock) {
-                if (domains.put(
-                                new Seat(room, occupant.session()),
-                                occupant.jid().domain())
-                        == null) {
-                    counts.merge(occupant.jid().domain(), 1, Integer::sum);
+                if (domains.put(new Seat(room, occupant.session()), domain) == null) {
+                    counts.merge(domain, 1, Integer::sum);
                 }
             }
         }

@@ -13,7 +13,6 @@ import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.cluster.time.Timers;
@@ -74,7 +73,9 @@ public final class RoomArchive {
 
         this.rooms = rooms;
         this.queries = new PrincipalTaskQueue(new ResourceBudget(
-                LimitedResource.ROOM_ARCHIVE_QUERIES, NodeMemory.heapPercent(1), services.registry()));
+                LimitedResource.ROOM_ARCHIVE_QUERIES,
+                LimitedResource.ROOM_ARCHIVE_QUERIES.heapBytes(),
+                services.registry()));
         this.monitor = new BackgroundTaskHealth("room-archive", services.registry());
     }
 

@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.budget.LimitedResource;
-import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.store.StoreRequester;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -18,7 +17,6 @@ import org.trestle.xmpp.session.ClientSession;
 /** Runs the pubsub work that clients and remote entities cause, in the {@link PrincipalTaskQueue} of pubsub. Thread-safe. */
 public final class PubSubScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(PubSubScheduler.class);
-    private static final int HEAP_PERCENT = 4;
 
     private final FeatureServices services;
     private final PrincipalTaskQueue queue;
@@ -26,7 +24,7 @@ public final class PubSubScheduler {
     public PubSubScheduler(FeatureServices services) {
         this.services = services;
         this.queue = new PrincipalTaskQueue(new ResourceBudget(
-                LimitedResource.PUBSUB_REQUESTS, NodeMemory.heapPercent(HEAP_PERCENT), services.registry()));
+                LimitedResource.PUBSUB_REQUESTS, LimitedResource.PUBSUB_REQUESTS.heapBytes(), services.registry()));
     }
 
     /** Returns the session with this address if it is on this node. */
