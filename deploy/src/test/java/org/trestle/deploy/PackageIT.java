@@ -136,16 +136,33 @@ final class PackageIT {
     /** Runs the remaining commands of docs/how-to/spaces.md, and kills the bridge, which systemd must restart. */
     private void hostsASpace() throws IOException, InterruptedException {
         runInside("trestle", "bridge", "init");
+        // The container has only loopback, where the default mode would not start Janus.
+        runInside("sh", "-c", "echo 'trestle.bridge.media = janus' >>/var/lib/trestle/bridge.conf");
         runInside("systemctl", "enable", "--now", "trestle-bridge");
         assertTrue(runInside("trestle", "space", "add", "Team", "--call-id", "1000")
                 .contains("/join/1000?secret="));
         awaitBridgeStarts(1);
         runInside("systemctl", "kill", "--signal=KILL", "trestle-bridge");
         awaitBridgeStarts(2);
+        janusIsIsolated();
         String answer =
                 runInside("curl", "--silent", "--insecure", "--data", "call=1000", "https://127.0.0.1:8443/api/join");
         assertTrue(answer.contains("\"ticket\":"), answer);
         runInside("systemctl", "stop", "trestle-bridge");
+    }
+
+    /** Exactly one Janus runs, because that of the killed bridge has ended. It has its own user and no core dumps. */
+    private void janusIsIsolated() throws IOException, InterruptedException {
+        Programs.need("janus");
+        String janus = runInside("sh", "-ec", """
+                for process in $(grep -lx janus /proc/[0-9]*/comm 2>/dev/null); do
+                  cd "${process%/comm}"
+                  case $(stat --format %u .) in 0 | "$(id -u trestle)") echo shared user ;; *) echo own user ;; esac
+                  wc -c <environ
+                  grep -c 'core file size  *0  *0 ' limits
+                done
+                """);
+        assertEquals("own user\n0\n1\n", janus, runInside("journalctl", "--unit", "trestle-bridge"));
     }
 
     private void awaitBridgeStarts(int count) {

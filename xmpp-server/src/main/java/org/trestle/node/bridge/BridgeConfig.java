@@ -42,7 +42,7 @@ public record BridgeConfig(
      * The highest value of the option for participants per call. In a larger call, the SDP that lists all streams for
      * one receiver would exceed its size limit.
      */
-    private static final int MAX_PARTICIPANTS = 40;
+    private static final int MAX_PARTICIPANTS = 50;
 
     private static final int COMPONENT_PORT = 5223;
     private static final String DOMAIN = "the call bridge's name followed by the XMPP domain, such as cb1.example.com";

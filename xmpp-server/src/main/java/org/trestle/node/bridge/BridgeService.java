@@ -24,6 +24,7 @@ import org.trestle.node.bridge.call.CallStanzaHandler;
 import org.trestle.node.bridge.call.MediaBackend;
 import org.trestle.node.bridge.janus.JanusService;
 import org.trestle.node.bridge.janus.process.JanusInstallation;
+import org.trestle.node.bridge.janus.process.JanusLauncher;
 import org.trestle.node.bridge.janus.process.SystemJanusCheck;
 import org.trestle.node.bridge.link.FailoverLink;
 import org.trestle.node.bridge.mesh.MeshBackend;
@@ -57,7 +58,9 @@ public final class BridgeService implements AutoCloseable {
             throw new ConfigurationException("trestle.bridge.domain or trestle.bridge.secret is not set; "
                     + "\"trestle bridge init\" on a node writes a complete configuration");
         }
-        JanusInstallation installation = findJanus(config);
+        MediaBackend mesh = new MeshBackend();
+        Path directory = Objects.requireNonNullElse(config.data(), defaultData).resolve("janus-" + domain);
+        JanusService.Settings settings = findJanus(config, directory, mesh);
         group = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("bridge"), NioIoHandler.newFactory());
         loop = group.next();
         resolver = Executors.newFixedThreadPool(2, new DefaultThreadFactory("bridge-resolver", true));
@@ -65,19 +68,12 @@ public final class BridgeService implements AutoCloseable {
                 new FailoverLink.Settings(
                         DomainJid.of(domain), secret, config.nodes(), config.fingerprints(), resolver),
                 loop);
-        MediaBackend mesh = new MeshBackend();
-        if (installation == null) {
+        if (settings == null) {
             janus = null;
             media = mesh;
         } else {
-            Path directory =
-                    Objects.requireNonNullElse(config.data(), defaultData).resolve("janus-" + domain);
-            MediaBackend fallback = config.media() == MediaChoice.AUTO ? mesh : null;
             try {
-                janus = new JanusService(
-                        new JanusService.Settings(installation, directory, config.participants(), fallback),
-                        link,
-                        loop);
+                janus = new JanusService(settings, link, loop);
             } catch (IOException failure) {
                 throw new ConfigurationException("Janus cannot be set up: " + failure.getMessage());
             }
@@ -87,28 +83,42 @@ public final class BridgeService implements AutoCloseable {
     }
 
     /**
-     * Returns the Janus installation to run, or null if media is to flow directly between the participants (mesh mode).
+     * Returns how to run Janus, or null if media is to flow directly between the participants (mesh mode).
      */
-    private static @Nullable JanusInstallation findJanus(BridgeConfig config) throws ConfigurationException {
-        String warning = Files.exists(config.janus()) ? SystemJanusCheck.warning(Path.of("/proc/net")) : null;
-        if (warning != null) {
-            log.warn("{}", warning);
-        }
+    private static JanusService.@Nullable Settings findJanus(BridgeConfig config, Path directory, MediaBackend mesh) throws ConfigurationException {
+        boolean installed = Files.exists(config.janus());
+        warn(installed ? SystemJanusCheck.warning(Path.of("/proc/net")) : null);
         if (config.media() == MediaChoice.MESH) {
             return null;
         }
         try {
             JanusInstallation installation = JanusInstallation.locate(config.janus());
+            String versionWarning = installation.checkVersion();
             if (config.media() == MediaChoice.AUTO && !JanusInstallation.hasUsableAddress()) {
                 throw new IOException("it needs an IPv4 address on an interface other than loopback");
             }
-            return installation;
+            JanusLauncher launcher = JanusLauncher.forThisHost(directory);
+            warn(versionWarning);
+            warn(launcher.warning());
+            return new JanusService.Settings(
+                    installation, launcher, config.participants(), config.media() == MediaChoice.AUTO ? mesh : null);
         } catch (IOException unusable) {
             if (config.media() == MediaChoice.JANUS) {
                 throw new ConfigurationException("trestle.bridge.media is janus, but " + unusable.getMessage());
             }
-            log.info("calls are limited to the mesh, because Janus is unavailable: {}", unusable.getMessage());
+            String reason = "calls are limited to the mesh, because Janus is unavailable: " + unusable.getMessage();
+            if (installed) {
+                warn(reason);
+            } else {
+                log.info("{}", reason);
+            }
             return null;
+        }
+    }
+
+    private static void warn(@Nullable String warning) {
+        if (warning != null) {
+            log.warn("{}", warning);
         }
     }
 
@@ -130,10 +140,14 @@ public final class BridgeService implements AutoCloseable {
 
     /**
      * Sends a heartbeat to the cluster without waiting for the answer to the previous one, which is slow during a
-     * leader election. A missing answer is ignored, because the link already logs connection failures.
+     * leader election. A missing answer is ignored, because the link already logs connection failures. A bridge that
+     * cannot carry media sends no heartbeats, so that the cluster moves its calls.
      */
     private void heartbeat() {
-        calls.heartbeat().thenAccept(this::answered);
+        calls.closeLostCalls();
+        if (media.isAvailable()) {
+            calls.heartbeat().thenAccept(this::answered);
+        }
     }
 
     private void answered(Iq answer) {

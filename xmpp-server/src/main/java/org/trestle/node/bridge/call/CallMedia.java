@@ -14,6 +14,11 @@ public interface CallMedia {
         return false;
     }
 
+    /** Returns whether the media server cannot be restarted, so that the call must be closed and opened again. */
+    default boolean isLost() {
+        return false;
+    }
+
     /** Called after a participant has received the list of participants. */
     default void joined(CallParticipant participant) {}
 

@@ -167,6 +167,18 @@ public final class CallRegistry {
         }
     }
 
+    /**
+     * Closes the calls whose media server cannot be restarted. Their participants then join again, in another media mode
+     * or on another bridge.
+     */
+    public void closeLostCalls() {
+        for (HostedCall call : List.copyOf(calls.values())) {
+            if (call.media().isLost()) {
+                close(call, "its media server cannot be started");
+            }
+        }
+    }
+
     private void pingSilent(HostedCall call) {
         long now = nanoTime.getAsLong();
         for (CallParticipant participant : call.participants()) {

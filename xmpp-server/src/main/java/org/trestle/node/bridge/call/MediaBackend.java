@@ -15,6 +15,11 @@ public interface MediaBackend {
     /** Returns the maximum number of participants in a call that is opened now. */
     int capacity();
 
+    /** Returns whether the backend can carry calls. While it cannot, the bridge does not offer to host any. */
+    default boolean isAvailable() {
+        return true;
+    }
+
     /** Creates the media of a call when its first participant enters. */
     CallMedia open(HostedCall call);
 

@@ -44,7 +44,10 @@ final class JanusBackend implements MediaBackend, JanusSupervisor.Listener {
     /** The backend for new calls while Janus cannot be started. */
     private @Nullable MediaBackend substitute;
 
-    /** @param fallback hosts new calls while Janus cannot be started; without one, those calls wait for Janus */
+    /** Whether the latest attempt to start Janus has failed. */
+    private boolean down;
+
+    /** @param fallback hosts the calls while Janus cannot be started; without one, they move to another bridge */
     JanusBackend(
             int capacity,
             @Nullable MediaBackend fallback,
@@ -69,6 +72,15 @@ final class JanusBackend implements MediaBackend, JanusSupervisor.Listener {
     }
 
     @Override
+    public boolean isAvailable() {
+        return !down || substitute != null;
+    }
+
+    boolean isDown() {
+        return down;
+    }
+
+    @Override
     public CallMedia open(HostedCall call) {
         if (substitute != null) {
             return substitute.open(call);
@@ -87,6 +99,7 @@ final class JanusBackend implements MediaBackend, JanusSupervisor.Listener {
                 return;
             }
             substitute = null;
+            down = false;
             session.closed().thenRun(this::lost);
             instance.complete(new Instance(session, control));
             ready.complete(null);
@@ -99,8 +112,12 @@ final class JanusBackend implements MediaBackend, JanusSupervisor.Listener {
         CompletableFuture<Instance> awaited = instance;
         lost();
         awaited.completeExceptionally(new IllegalStateException("Janus is not running"));
+        if (fallback == null && !down) {
+            log.warn("until Janus starts, this bridge hosts no calls; the cluster moves them to other bridges");
+        }
+        down = true;
         if (fallback != null && substitute == null) {
-            log.warn("until Janus starts, new calls use the media mode {}", fallback.mode());
+            log.warn("until Janus starts, calls use the media mode {}", fallback.mode());
             substitute = fallback;
             ready.complete(null);
         }

@@ -101,6 +101,11 @@ final class JanusRoom implements CallMedia {
     }
 
     @Override
+    public boolean isLost() {
+        return backend.isDown();
+    }
+
+    @Override
     public void joined(CallParticipant participant) {
         participants.put(participant.session(), new JanusParticipant(this, participant));
     }

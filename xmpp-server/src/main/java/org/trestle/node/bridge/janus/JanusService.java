@@ -2,25 +2,25 @@ package org.trestle.node.bridge.janus;
 
 import io.netty.channel.EventLoop;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.bridge.call.MediaBackend;
 import org.trestle.node.bridge.janus.process.JanusConfigWriter;
 import org.trestle.node.bridge.janus.process.JanusInstallation;
+import org.trestle.node.bridge.janus.process.JanusLauncher;
 import org.trestle.node.bridge.janus.process.JanusSupervisor;
 import org.trestle.node.bridge.link.BridgeClusterLink;
 
 /** Assembles the private Janus, its source of TURN credentials and the media backend. Not for use on the event loop. */
 public final class JanusService implements AutoCloseable {
     /**
-     * @param directory receives the generated configuration
+     * @param launcher starts the Janus processes
      * @param capacity the maximum number of participants per call
-     * @param fallback hosts new calls while Janus cannot be started
+     * @param fallback hosts the calls while Janus cannot be started
      */
     public record Settings(
             JanusInstallation installation,
-            Path directory,
+            JanusLauncher launcher,
             int capacity,
             @Nullable MediaBackend fallback) {}
 
@@ -32,7 +32,7 @@ public final class JanusService implements AutoCloseable {
         String turnUrl = TurnRestEndpoint.listen(loop, relays);
         backend = new JanusBackend(settings.capacity(), settings.fallback(), relays, loop, System::nanoTime);
         supervisor = new JanusSupervisor(
-                new JanusConfigWriter(settings.installation(), settings.directory(), turnUrl), loop, backend);
+                new JanusConfigWriter(settings.installation(), turnUrl), settings.launcher(), loop, backend);
     }
 
     public MediaBackend backend() {

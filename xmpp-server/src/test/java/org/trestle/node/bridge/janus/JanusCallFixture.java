@@ -37,6 +37,7 @@ final class JanusCallFixture implements BridgeClusterLink {
 
     final JanusTurnCredentials relays = new JanusTurnCredentials(this);
     final JanusBackend backend;
+    final CallRegistry registry;
     FakeJanus janus;
 
     /** The content of the server's answer to a request for services (XEP-0215). */
@@ -52,7 +53,7 @@ final class JanusCallFixture implements BridgeClusterLink {
     JanusCallFixture() {
         timers.freezeTime();
         backend = new JanusBackend(CAPACITY, new MeshBackend(), relays, timers.eventLoop(), () -> nanos);
-        CallRegistry registry = new CallRegistry(this, SECRET, backend, () -> nanos);
+        registry = new CallRegistry(this, SECRET, backend, () -> nanos);
         handler = new CallStanzaHandler(registry);
         registry.heartbeat();
         janus = new FakeJanus(timers.eventLoop());

@@ -54,6 +54,20 @@ final class JanusRecoveryTest {
     }
 
     @Test
+    void aRunningCallFallsBackToTheMeshOnlyWhenJanusCannotRestart() {
+        call.connect("ann");
+        call.janus.session.close("killed");
+        call.registry.closeLostCalls();
+        call.join("ann", true);
+        assertEquals("pending", call.publish("ann", SampleSdp.OFFER), "the call waits for Janus");
+
+        call.backend.failedToStart();
+        call.registry.closeLostCalls();
+        call.join("ann", true);
+        assertEquals("service-unavailable", call.publish("ann", SampleSdp.OFFER), "a mesh call has no such request");
+    }
+
+    @Test
     void lostConnectionAffectsOnlyItsParticipant() {
         call.connect("ann");
         call.connect("ben");

@@ -9,13 +9,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The files of an installed Janus that the bridge uses.
- *
- * @param setpriv the util-linux program that makes the kernel kill Janus when the bridge dies
  */
-public record JanusInstallation(Path program, Path videoRoom, Path webSockets, Path setpriv) {
+public record JanusInstallation(Path program, Path videoRoom, Path webSockets) {
     /**
      * Locates the modules of the Janus executable {@code program} in the library directories of its installation
      * prefix.
@@ -40,8 +39,28 @@ public record JanusInstallation(Path program, Path videoRoom, Path webSockets, P
         return new JanusInstallation(
                 real,
                 find(libraries, "janus/plugins/libjanus_videoroom.so", "install Janus with its VideoRoom plugin"),
-                find(libraries, "janus/transports/libjanus_websockets.so", "install Janus with WebSocket support"),
-                find(List.of(Path.of("/usr/bin"), Path.of("/bin")), "setpriv", "install util-linux"));
+                find(libraries, "janus/transports/libjanus_websockets.so", "install Janus with WebSocket support"));
+    }
+
+    /**
+     * Checks the version of Janus. Returns a warning for the operator, or null if there is nothing to warn about.
+     *
+     * @throws IOException if this version cannot serve the bridge
+     */
+    public @Nullable String checkVersion() throws IOException {
+        JanusVersion version = JanusVersion.of(program);
+        if (version == null) {
+            return program + " does not report its version; the call bridge needs Janus 1.0 or newer, and 1.4.1 or "
+                    + "newer is recommended";
+        }
+        if (!version.isMultistream()) {
+            throw new IOException("Janus " + version + " cannot send the media of several participants over one "
+                    + "connection; install Janus 1.4.1 or newer");
+        }
+        return version.hasSimulcastFix()
+                ? null
+                : "Janus " + version + " lacks a memory-safety fix for VP8 simulcast, so a participant may be able to "
+                        + "crash or exploit it; install Janus 1.4.1 or newer, or set trestle.bridge.media = mesh";
     }
 
     private static Path find(List<Path> directories, String file, String remedy) throws IOException {

@@ -3,6 +3,8 @@ package org.trestle.node.bridge.janus.process;
 import io.netty.channel.EventLoop;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -22,8 +24,8 @@ import org.trestle.node.bridge.janus.api.JanusSocket;
 
 /**
  * Runs the Janus process, and restarts it when it exits or its API session ends. Each process gets a new port and
- * secret, so that leftovers of an earlier process cannot block it. The kernel kills Janus when the thread that started
- * it ends, so a single thread starts all processes and lives as long as the bridge.
+ * secret, so that leftovers of an earlier process cannot block it. The kernel kills a child process when the thread that
+ * started it ends, so a single thread starts all processes and lives as long as the bridge.
  */
 public final class JanusSupervisor implements AutoCloseable {
     /** Is notified whether each attempt to start Janus has succeeded. Called on the event loop. */
@@ -31,7 +33,7 @@ public final class JanusSupervisor implements AutoCloseable {
         /** Janus is ready. The session is closed when the process ends. */
         void started(JanusSession session);
 
-        /** Janus did not become ready, and will be started again. */
+        /** Janus did not become ready, or keeps exiting soon after its start. It will be started again. */
         void failedToStart();
     }
 
@@ -48,16 +50,21 @@ public final class JanusSupervisor implements AutoCloseable {
 
     private static final long MAX_DELAY_MILLIS = 30_000;
     private static final Duration STABLE_AFTER = Duration.ofSeconds(5);
+    /** Calls do not wait for a restart that is delayed for longer than this. */
+    private static final long MAX_WAIT_MILLIS = 2000;
+
     private static final int REPORTED_LINES = 5;
 
     private final JanusConfigWriter config;
+    private final JanusLauncher launcher;
     private final EventLoop loop;
     private final Listener listener;
     private final Thread thread = new Thread(this::supervise, "janus");
-    private volatile @Nullable Process process;
+    private volatile JanusLauncher.@Nullable Running process;
     private final CountDownLatch stopping = new CountDownLatch(1);
 
-    public JanusSupervisor(JanusConfigWriter config, EventLoop loop, Listener listener) {
+    public JanusSupervisor(JanusConfigWriter config, JanusLauncher launcher, EventLoop loop, Listener listener) {
+        this.launcher = launcher;
         this.config = config;
         this.loop = loop;
         this.listener = listener;
@@ -78,11 +85,12 @@ public final class JanusSupervisor implements AutoCloseable {
                 if (isStopped()) {
                     return;
                 }
-                loop.execute(() -> report(session, outcome));
                 boolean stable = !session.isCompletedExceptionally()
                         && session.isDone()
                         && System.nanoTime() - startNanos > STABLE_AFTER.toNanos();
                 delayMillis = stable ? MIN_DELAY_MILLIS : Math.min(2 * delayMillis, MAX_DELAY_MILLIS);
+                boolean keepsExiting = delayMillis > MAX_WAIT_MILLIS;
+                loop.execute(() -> report(session, outcome, keepsExiting));
                 if (stopping.await(delayMillis, TimeUnit.MILLISECONDS)) {
                     return;
                 }
@@ -92,28 +100,27 @@ public final class JanusSupervisor implements AutoCloseable {
         }
     }
 
-    private void report(CompletableFuture<JanusSession> session, String outcome) {
+    private void report(CompletableFuture<JanusSession> session, String outcome, boolean keepsExiting) {
         if (session.cancel(false)) {
             log.error("Janus did not start, and will be started again: {}", outcome);
             listener.failedToStart();
         } else {
             log.warn("Janus has stopped and is being restarted; its participants rejoin: {}", outcome);
             session.join().close("it has exited");
+            if (keepsExiting) {
+                log.error("Janus keeps exiting soon after its start");
+                listener.failedToStart();
+            }
         }
     }
 
     /** Runs one process until it exits, and describes its end. */
     private String runOnce(CompletableFuture<JanusSession> session) throws InterruptedException {
-        Process janus = null;
+        JanusLauncher.Running janus = null;
         try {
             InetSocketAddress control = freeLoopbackPort();
             String secret = UUID.randomUUID().toString();
-            ProcessBuilder builder = new ProcessBuilder(config.write(control, secret)).redirectErrorStream(true);
-            // Janus enables core dumps, which contain the keys of its calls, and writes them to its working directory.
-            builder.directory(config.directory().toFile());
-            // With http_proxy in its environment, Janus would request its TURN credentials through that proxy.
-            builder.environment().clear();
-            Process started = builder.start();
+            JanusLauncher.Running started = launcher.start(config.script(control, secret));
             process = janus = started;
             if (isStopped()) {
                 return "the bridge is stopping";
@@ -122,27 +129,28 @@ public final class JanusSupervisor implements AutoCloseable {
                 loop.schedule(() -> killIfNotReady(started, session), START_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
                 connect(started, control, secret, session);
             });
-            String output = readOutput(janus);
-            return "exit status " + janus.waitFor() + (output.isEmpty() ? "" : "; last output: " + output);
+            String output = readOutput(janus.output());
+            return janus.awaitExit() + (output.isEmpty() ? "" : "; last output: " + output);
         } catch (IOException failure) {
             return failure.toString();
         } finally {
             if (janus != null) {
-                janus.destroyForcibly();
+                process = null;
+                janus.kill();
             }
         }
     }
 
-    private static void killIfNotReady(Process janus, CompletableFuture<JanusSession> session) {
+    private static void killIfNotReady(JanusLauncher.Running janus, CompletableFuture<JanusSession> session) {
         if (!session.isDone()) {
             log.warn("Janus did not open its control port within {} s", START_TIMEOUT.toSeconds());
-            janus.toHandle().destroyForcibly();
+            janus.kill();
         }
     }
 
     private void connect(
-            Process janus, InetSocketAddress control, String secret, CompletableFuture<JanusSession> result) {
-        if (isStopped() || !janus.isAlive()) {
+            JanusLauncher.Running janus, InetSocketAddress control, String secret, CompletableFuture<JanusSession> result) {
+        if (!isCurrent(janus)) {
             return;
         }
         JanusSocket.connect(loop, control, secret).whenComplete((session, failure) -> {
@@ -152,11 +160,11 @@ public final class JanusSupervisor implements AutoCloseable {
                         CONNECT_INTERVAL.toMillis(),
                         TimeUnit.MILLISECONDS);
             } else if (result.complete(session)) {
-                log.info("Janus is running as process {}, with its control port at {}", janus.pid(), control.getPort());
+                log.info("Janus is running as {}, with its control port at {}", janus.description(), control.getPort());
                 session.closed().thenAccept(reason -> {
-                    if (!isStopped() && janus.isAlive()) {
+                    if (isCurrent(janus)) {
                         log.warn("replacing Janus, because {}", reason);
-                        janus.toHandle().destroyForcibly();
+                        janus.kill();
                     }
                 });
                 listener.started(session);
@@ -165,15 +173,17 @@ public final class JanusSupervisor implements AutoCloseable {
     }
 
     /** Janus reports ordinary races between participants as errors, so its output is logged only at debug level. */
-    private static String readOutput(Process janus) throws IOException {
+    private static String readOutput(InputStream janus) {
         Deque<String> last = new ArrayDeque<>();
-        try (BufferedReader output = janus.inputReader(StandardCharsets.UTF_8)) {
+        try (BufferedReader output = new BufferedReader(new InputStreamReader(janus, StandardCharsets.UTF_8))) {
             for (String line = output.readLine(); line != null; line = output.readLine()) {
                 log.debug("Janus: {}", line);
                 if (!line.isBlank() && last.add(line.strip()) && last.size() > REPORTED_LINES) {
                     last.remove();
                 }
             }
+        } catch (IOException killed) {
+            // Killing Janus may close the stream. The lines that were read are still reported.
         }
         return String.join(" | ", last);
     }
@@ -188,13 +198,20 @@ public final class JanusSupervisor implements AutoCloseable {
     @Override
     public void close() {
         stopping.countDown();
-        Process janus = process;
+        JanusLauncher.Running janus = process;
         if (janus != null) {
-            janus.toHandle().destroyForcibly();
-            janus.onExit()
-                    .completeOnTimeout(janus, STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                    .join();
+            janus.kill();
         }
+        try {
+            thread.join(STOP_TIMEOUT.toMillis());
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality")
+    private boolean isCurrent(JanusLauncher.Running janus) {
+        return !isStopped() && janus == process;
     }
 
     private boolean isStopped() {

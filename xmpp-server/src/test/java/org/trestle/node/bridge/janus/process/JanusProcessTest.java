@@ -10,13 +10,17 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.node.bridge.janus.api.JanusSession;
 
 /** Finding, configuring and starting Janus, with a script in its place. LargeCallIT runs the real program. */
@@ -29,15 +33,23 @@ final class JanusProcessTest {
     private Path file(String name, String content) throws IOException {
         Path file = prefix.resolve(name);
         Files.createDirectories(file.resolveSibling(".").normalize());
-        Files.setPosixFilePermissions(Files.writeString(file, content), PosixFilePermissions.fromString("rwx------"));
+        Files.setPosixFilePermissions(Files.writeString(file, content), PosixFilePermissions.fromString("rwxr-xr-x"));
         return file;
     }
 
-    private JanusConfigWriter install() throws IOException {
-        file(PLUGIN, "");
-        file("lib/x86_64-linux-gnu/janus/transports/libjanus_websockets.so", "");
-        JanusInstallation installation = JanusInstallation.locate(file("bin/janus", "#!/bin/sh\nexit 1\n"));
-        return new JanusConfigWriter(installation, prefix.resolve("a \"b\""), "http://127.0.0.1:1/");
+    /** Installs a shell script as Janus, where the user nobody can run it. */
+    private JanusInstallation install(String script) throws IOException {
+        file("it's/" + PLUGIN, "");
+        file("it's/lib/x86_64-linux-gnu/janus/transports/libjanus_websockets.so", "");
+        Path program = file("it's/bin/janus", "#!/bin/sh\n" + script + "\n");
+        for (Path folder : List.of(prefix, prefix.resolve("it's"), prefix.resolve("it's/bin"))) {
+            Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        }
+        return JanusInstallation.locate(program);
+    }
+
+    private JanusConfigWriter writer(String script) throws IOException {
+        return new JanusConfigWriter(install(script), "http://127.0.0.1:1/");
     }
 
     @Test
@@ -56,14 +68,43 @@ final class JanusProcessTest {
     }
 
     @Test
-    void configurationIsPrivateAndReplacesAnEarlierOne() throws IOException {
-        JanusConfigWriter writer = install();
-        writer.write(new InetSocketAddress("127.0.0.1", 4000), "old");
-        writer.write(new InetSocketAddress("127.0.0.1", 4001), "new");
-        Path directory = prefix.resolve("a \"b\"");
-        assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)));
-        String core = Files.readString(directory.resolve("janus.jcfg"));
-        assertTrue(core.contains("api_secret = \"new\"") && core.contains("a \\\"b\\\"/plugins\""), core);
+    void versionsBeforeTheFirstMultistreamReleaseAreRefused() throws IOException {
+        JanusInstallation old = install("printf 'Janus commit: not-a-git-repo\\n\\njanus 0.11.8\\n'");
+        String reason = String.valueOf(
+                assertThrows(IOException.class, old::checkVersion).getMessage());
+        assertTrue(reason.startsWith("Janus 0.11.8 cannot"), reason);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1102 (1.1.2), true", "1400 (1.4.0), true", "1401 (1.4.1), false", "2000 (1.10.0), false"})
+    void versionsWithoutTheSimulcastFixGetAWarning(String version, boolean warns) throws IOException {
+        String warning = install("echo 'Janus version: " + version + "'; exit 1").checkVersion();
+        assertEquals(warns, warning != null && warning.contains("VP8 simulcast"), warning);
+        assertEquals(warns, warning != null, warning);
+    }
+
+    @Test
+    void anUnknownVersionIsTriedWithAWarning() throws IOException {
+        assertTrue(String.valueOf(install("exit 1").checkVersion()).contains("does not report its version"));
+    }
+
+    @Test
+    void janusIsIsolatedAndGetsAPrivateConfigurationThatReplacesAnEarlierOne() throws Exception {
+        JanusConfigWriter writer =
+                writer("echo \"core=$(ulimit -H -c) environment=$(wc -c </proc/$$/environ) user=$(id -u).\"\n"
+                        + "cat janus.jcfg; ls plugins");
+        JanusLauncher launcher = new ChildJanusLauncher(prefix.resolve("data"));
+        String output = "";
+        for (String secret : List.of("old", "new")) {
+            JanusLauncher.Running janus = launcher.start(writer.script(new InetSocketAddress("127.0.0.1", 4000), secret));
+            output = new String(janus.output().readAllBytes(), StandardCharsets.UTF_8);
+            assertEquals("exit status 0", janus.awaitExit(), output);
+        }
+        assertTrue(output.startsWith("core=0 environment=0 user="), output);
+        assertEquals(launcher.warning() == null, output.contains("user=65534."), output);
+        assertTrue(output.contains("api_secret = \"new\"") && output.endsWith("libjanus_videoroom.so\n"), output);
+        assertEquals(
+                "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(prefix.resolve("data"))));
     }
 
     @Test
@@ -79,7 +120,7 @@ final class JanusProcessTest {
             }
         };
         EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-        try (JanusSupervisor supervisor = new JanusSupervisor(install(), group.next(), listener)) {
+        try (JanusSupervisor supervisor = new JanusSupervisor(writer("exit 1"), new ChildJanusLauncher(prefix.resolve("data")), group.next(), listener)) {
             supervisor.start();
             assertTrue(failures.await(1, TimeUnit.MINUTES));
         } finally {
