@@ -23,7 +23,7 @@ import org.trestle.turn.relay.Transport;
 /**
  * Records when the edge's TURN relay last received traffic from outside clients and peers. The {@code doctor}
  * diagnostic command cannot inspect the outer firewall, so this traffic is its only evidence that the relay is
- * reachable. Thread-safe.
+ * reachable. The traffic of probes is ignored, because a probe that fails also reaches some ports. Thread-safe.
  */
 final class ExternalRelayTrafficTracker implements RelayEventListener {
     private final EdgeConfig config;
@@ -54,8 +54,9 @@ final class ExternalRelayTrafficTracker implements RelayEventListener {
     }
 
     @Override
-    public void receivedFromPeer(InetAddress peer) {
-        if (mayBeOutside(peer)
+    public void receivedFromPeer(InetAddress peer, String account) {
+        if (!account.equals(EdgePolicy.PROBE_ACCOUNT)
+                && mayBeOutside(peer)
                 && !peer.equals(plan.advertisedAddress())
                 && !plan.listen().contains(peer)) {
             record(RelayState.PEERS, peer);

@@ -19,6 +19,7 @@ import org.trestle.node.console.Subsystem;
 import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.edge.EdgeCredentials;
 import org.trestle.node.edge.EdgePublicHostname;
+import org.trestle.node.edge.EdgeRecord;
 import org.trestle.node.edge.EdgeStore;
 import org.trestle.node.edge.admin.EdgeAdminClient;
 import org.trestle.node.edge.admin.EdgeAdminOperations;
@@ -42,6 +43,7 @@ import org.trestle.node.turn.external.ExternalTurnServerStore;
 import org.trestle.node.web.PublicHttpServers;
 import org.trestle.node.web.WebService;
 import org.trestle.node.xmpp.XmppSharedPortProtocol;
+import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 
 /** Builds the components with which a node connects to the edge proxies in the DMZ. */
@@ -77,15 +79,18 @@ final class EdgeProxyWiring {
         // connect through an edge can thus be handed over to other nodes like direct clients.
         started.add("edge links", links);
         started.add("edge keys", turnTables.onChange(links::refresh));
-        control = new EdgeAdminClient(
-                runtime.cluster,
-                links,
-                edge -> EdgeCredentials.forEdge(edge, turnTables.credentials())
-                        .issue(EdgePolicy.PROBE_ACCOUNT, turnTables.lifetime(), runtime.timers.now()));
+        control = new EdgeAdminClient(runtime.cluster, links, this::probeCredentials);
         registerMetrics();
         certificates = new PublicHostCertificateSelector(store, keys.keys(), runtime.timers::now);
         keys.onReload(certificates::reload);
         started.add("published certificates", store.onChange(() -> changes.submit(certificates::reload)));
+    }
+
+    /** Issues TURN credentials whose traffic the edge does not count as evidence. Returns null if none can be issued. */
+    @Nullable
+    IssuedCredentials probeCredentials(EdgeRecord edge) {
+        return EdgeCredentials.forEdge(edge, turnTables.credentials())
+                .issue(EdgePolicy.PROBE_ACCOUNT, turnTables.lifetime(), runtime.timers.now());
     }
 
     private void registerMetrics() {

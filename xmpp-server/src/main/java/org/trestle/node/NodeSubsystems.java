@@ -22,6 +22,7 @@ import org.trestle.node.diagnostics.alarms.AlarmCollector;
 import org.trestle.node.diagnostics.alarms.AlarmCommands;
 import org.trestle.node.diagnostics.alarms.notify.AlarmNotifier;
 import org.trestle.node.diagnostics.alarms.notify.NotificationCommands;
+import org.trestle.node.diagnostics.calls.CallQualityCommands;
 import org.trestle.node.diagnostics.doctor.Doctor;
 import org.trestle.node.diagnostics.journal.Journal;
 import org.trestle.node.diagnostics.journal.JournalCommands;
@@ -167,6 +168,7 @@ final class NodeSubsystems {
                         dependencies.random()),
                 new MeetingSpaceCommands(dependencies.spaces().services()),
                 new LiveCallCommands(dependencies.spaces().services()),
+                new CallQualityCommands(dependencies.spaces().services()),
                 new BridgeSetupCommands(dependencies.spaces()),
                 new SshCommands(dependencies.ssh()),
                 new PkiCommands(dependencies.settings(), dependencies.files()),
@@ -235,6 +237,7 @@ final class NodeSubsystems {
         all.addAll(JitsiCommands.definitions());
         all.addAll(MeetingSpaceCommands.definitions());
         all.addAll(LiveCallCommands.definitions());
+        all.addAll(CallQualityCommands.definitions());
         all.addAll(BridgeSetupCommands.definitions());
         all.addAll(SshCommands.definitions());
         all.addAll(PkiCommands.definitions());

@@ -4,12 +4,10 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
-import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.node.console.Subsystem;
 import org.trestle.node.diagnostics.outside.CallJoinPageHostCheck;
-import org.trestle.node.diagnostics.outside.ProbeTargetsAndCredentials;
 import org.trestle.node.diagnostics.reachability.EdgeProbeTargets;
 import org.trestle.node.diagnostics.reachability.ExternalTrafficTracker;
 import org.trestle.node.diagnostics.reachability.ProbeReportRoute;
@@ -17,10 +15,7 @@ import org.trestle.node.diagnostics.reachability.PublicHostnameChecks;
 import org.trestle.node.diagnostics.reachability.ReachabilityCommands;
 import org.trestle.node.diagnostics.reachability.ReachabilityReportStore;
 import org.trestle.node.diagnostics.reachability.UnexpectedHostHeaderDetector;
-import org.trestle.node.edge.serve.EdgeTurnServerAdvertiser;
 import org.trestle.node.web.login.AdminAuthenticator;
-import org.trestle.turn.probe.ProbeLogin;
-import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
 
 /**
@@ -28,8 +23,6 @@ import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
  * connections and TURN traffic as evidence of reachability.
  */
 final class ReachabilityCheckWiring {
-    private static final String PROBE_USER = "outside-probe";
-
     private final ReachabilityReportStore store;
     private final List<Subsystem> subsystems;
 
@@ -44,11 +37,7 @@ final class ReachabilityCheckWiring {
                 traffic.connected(client, peer.server().getPort());
             }
         });
-        EdgeProbeTargets edges = new Edges(
-                services.edges,
-                services.edges
-                        .relays(ExtDiscoServiceProvider.NONE, services.externalRelays)
-                        .outside());
+        EdgeProbeTargets edges = new EdgeReachabilityAdapter(services.edges);
         GuestPolicyStore guests = new GuestPolicyStore(runtime.cluster.tables());
         ReachabilityReportStore.Dependencies parts = new ReachabilityReportStore.Dependencies(
                 runtime.cluster,
@@ -74,54 +63,11 @@ final class ReachabilityCheckWiring {
                 new ReachabilityCommands(
                         store,
                         new ReachabilityCommands.Dependencies(
-                                lifetime -> services.relays.login(PROBE_USER, lifetime),
+                                lifetime -> services.relays.login(ExternalTrafficTracker.PROBE_ACCOUNT, lifetime),
                                 () -> !services.externalRelays.list().isEmpty(),
                                 edges,
                                 runtime.random)),
                 new PublicHostnameChecks(parts, services.resolver, threads));
-    }
-
-    /**
-     * Lists the edge proxies as targets for the probe that tests reachability from outside.
-     *
-     * @param offered supplies the TURN servers that are offered to outside clients, and their credentials
-     */
-    private record Edges(EdgeProxyWiring edges, ExtDiscoServiceProvider offered) implements EdgeProbeTargets {
-        @Override
-        public boolean exist() {
-            return !edges.store.edges().isEmpty();
-        }
-
-        @Override
-        public List<ProbeTargetsAndCredentials.RelayEndpoints> relays() {
-            ExtDiscoServiceProvider.Logins logins = offered.logins(PROBE_USER);
-            return edges.links.states().stream()
-                    .filter(link -> link.relaying() && !link.edge().draining())
-                    .flatMap(link -> Stream.ofNullable(link.profile()))
-                    .map(profile -> endpoints(profile, logins))
-                    .toList();
-        }
-
-        private static ProbeTargetsAndCredentials.RelayEndpoints endpoints(
-                AdvertisedEdgeConfig edge, ExtDiscoServiceProvider.Logins logins) {
-            List<ExtDiscoServiceProvider.Service> services = EdgeTurnServerAdvertiser.publicServices(edge);
-            ExtDiscoServiceProvider.Login login = logins.of(services.get(0));
-            return new ProbeTargetsAndCredentials.RelayEndpoints(
-                    edge.publicHost(),
-                    edge.turnPort(),
-                    edge.turnName(),
-                    services.stream()
-                            .filter(service -> service.type().equals("turns"))
-                            .map(ExtDiscoServiceProvider.Service::port)
-                            .toList(),
-                    edge.firstRelayPort() + "-" + edge.lastRelayPort(),
-                    login == null ? null : new ProbeLogin(login.username(), login.password()));
-        }
-
-        @Override
-        public List<String> joinNames() {
-            return CallJoinPageHostCheck.namesOf(edges.joinOrigin(null));
-        }
     }
 
     List<Subsystem> subsystems() {

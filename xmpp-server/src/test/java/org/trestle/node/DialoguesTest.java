@@ -195,6 +195,7 @@ final class DialoguesTest {
                 new LdapSettingsStore(node.cluster().tables()).put(ldap.settings("example.com"));
                 node.level = Cluster.RESOURCE_LIMITS;
             }
+            case "the participants report their quality" -> FakeCalls.report(node);
             case "a call from outside" -> node.outside.call("198.51.100.7");
             case "all three nodes answer" -> node.connectThirdNodeToDns();
             case "alice has uploaded two files" -> FakeFileTransfer.addFiles(node.cluster());

@@ -2,6 +2,7 @@ package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.node.EdgeFixture.PUBLISHED;
@@ -17,7 +18,9 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -28,6 +31,7 @@ import org.trestle.edge.TestEdge;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.node.EdgeFixture.Relay;
 import org.trestle.node.diagnostics.outside.CallJoinPageHostCheck;
+import org.trestle.node.diagnostics.outside.ExternalProbeReportSender;
 import org.trestle.node.diagnostics.outside.OutsideCheck;
 import org.trestle.node.diagnostics.outside.OutsideReport;
 import org.trestle.node.diagnostics.outside.ProbeTargetsAndCredentials;
@@ -183,11 +187,32 @@ final class EdgeClientsTest {
                 .allocated());
         assertContains(ticket.nodes().get(0).identity(), get(CallJoinPageHostCheck.IDENTITY_PATH, ""));
 
-        report(RelayPathChecks.roundTrips(PUBLIC, relay.range(), 2, List.of(19500, 19501)));
+        // The edge's public address is that of a NAT which this test lacks, so the report goes to its own address.
+        ProbeTargetsAndCredentials.EdgeEndpoint https = ticket.edges().get(0);
+        assertEquals(PUBLIC + " " + TestEdge.HTTPS, https.host() + " " + https.port());
+        OutsideCheck blocked = RelayPathChecks.roundTrips(PUBLIC, relay.range(), 2, List.of(19500, 19501));
+        assertNull(submit(ticket, ticket.token(), "00", blocked), "a wrong certificate gets no token");
+        assertContains("does not know the ticket", String.valueOf(submit(ticket, "x", https.fingerprint(), blocked)));
+        assertEquals(
+                new ExternalProbeReportSender.Reply(null),
+                submit(ticket, ticket.token(), https.fingerprint(), blocked));
         assertContains(
                 "FAILURE: a firewall drops UDP 19500-19599 of the relay " + PUBLIC, node.expect(1, "xmpp doctor"));
         report(RelayPathChecks.roundTrips(PUBLIC, relay.range(), 2, List.of()));
         node.run("xmpp doctor");
+    }
+
+    private static ExternalProbeReportSender.@Nullable Reply submit(
+            ProbeTargetsAndCredentials ticket, String token, String fingerprint, OutsideCheck check) {
+        ProbeTargetsAndCredentials.EdgeEndpoint https = new ProbeTargetsAndCredentials.EdgeEndpoint(
+                edge.outside(TestEdge.HTTPS).getHostString(),
+                TestEdge.HTTPS,
+                ticket.edges().get(0).name(),
+                fingerprint);
+        ProbeTargetsAndCredentials local = new ProbeTargetsAndCredentials(
+                token, ticket.expires(), List.of(), List.of(), ticket.inside(), List.of(), List.of(), List.of(https));
+        return new ExternalProbeReportSender(local, Runnable::run)
+                .send(new OutsideReport("198.51.100.7", Instant.now(), Duration.ZERO, List.of(check)), Set.of());
     }
 
     private static void report(OutsideCheck check) throws IOException {

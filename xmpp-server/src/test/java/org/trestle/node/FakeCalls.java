@@ -1,11 +1,15 @@
 package org.trestle.node;
 
 import java.util.List;
+import java.util.Objects;
 import org.trestle.node.spaces.MeetingSpaceAndCallStores;
 import org.trestle.xmpp.feature.calls.live.AvailableCallBridge;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
 import org.trestle.xmpp.feature.calls.live.LiveCallStore;
+import org.trestle.xmpp.feature.calls.quality.ParticipantQuality;
+import org.trestle.xmpp.feature.calls.quality.QualityReport;
 import org.trestle.xmpp.feature.calls.space.MeetingSpace;
+import org.trestle.xmpp.xml.Element;
 
 /** Writes the rows that a connected call bridge and its participants would cause. */
 final class FakeCalls {
@@ -32,5 +36,31 @@ final class FakeCalls {
                     .toCompletableFuture()
                     .join();
         }
+    }
+
+    /** Adds reports for the call in the space with the call ID 5000, and for an earlier call there. */
+    static void report(FakeNode node) {
+        MeetingSpaceAndCallStores services = node.spaces();
+        String space =
+                Objects.requireNonNull(services.spaces().findByCallId("5000")).id();
+        LiveCall call = Objects.requireNonNull(services.calls().inSpace(space));
+        String relayed = "transport='relay-udp' relay='203.0.113.1:3478' mode='mesh' received='900' ";
+        report(node, call, call.id(), 0, "transport='direct' mode='mesh' loss='0.04' rtt='2' received='900'");
+        report(node, call, call.id(), 1, relayed + "loss='1' rtt='40' reconnects='1'");
+        report(node, call, call.id(), 1, relayed + "loss='12.5' rtt='80'");
+        report(node, call, "earlier", 1, "transport='none' failures='2'");
+    }
+
+    private static void report(FakeNode node, LiveCall call, String id, int member, String attributes) {
+        LiveCall.Member sender = call.members().get(member);
+        node.outside.quality.add(
+                new ParticipantQuality.Participant(
+                        id,
+                        call.space(),
+                        call.started().minusSeconds(id.equals(call.id()) ? 0 : 3600),
+                        sender.account(),
+                        sender.name(),
+                        "198.51.100." + (member + 7)),
+                QualityReport.parse(Element.parse("<report xmlns='urn:test' call='c@cb1' " + attributes + "/>")));
     }
 }

@@ -192,6 +192,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         ports(second);
         ports = ports(questions);
         new FakeReachability(clusterOf(second), config(data), settings()::domainNames);
+        others.put(SELF, questions);
         outside = new FakeReachability(cluster(), config(data), settings()::domainNames);
         nodeFiles = new NodeSettingsAndKeyFiles(config(data), new NodeConfig.Tls(null, null, null), files);
         snapshots(second);

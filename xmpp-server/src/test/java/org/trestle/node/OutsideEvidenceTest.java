@@ -10,6 +10,8 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.node.console.CheckOutcome;
 import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.console.HealthCheckCategory;
@@ -17,7 +19,10 @@ import org.trestle.node.console.RecordingTerminal;
 import org.trestle.node.diagnostics.outside.OutsideCheck;
 import org.trestle.node.diagnostics.outside.OutsideReport;
 import org.trestle.node.diagnostics.outside.RelayPathChecks;
+import org.trestle.node.diagnostics.reachability.EdgeProbeTargets;
+import org.trestle.node.diagnostics.reachability.ExternalTrafficObservation;
 import org.trestle.node.diagnostics.reachability.FakeReachability;
+import org.trestle.node.diagnostics.reachability.ObservedRelay;
 import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.node.shell.ConsoleException;
 
@@ -104,6 +109,86 @@ final class OutsideEvidenceTest {
         outside.advance(Duration.ofMinutes(1));
         outside.call(OUTSIDE);
         assertEquals(CheckOutcome.VERIFIED, outcome(HealthCheckCategory.MEDIA));
+    }
+
+    @Test
+    void theTrafficOfAProbeIsNoEvidence() throws Exception {
+        outside.probeTraffic(OUTSIDE);
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(HealthCheckCategory.MEDIA));
+        report(OUTSIDE, Duration.ZERO, udpBlocked());
+        outside.advance(Duration.ofMinutes(1));
+        outside.probeTraffic(OUTSIDE);
+        assertEquals(CheckOutcome.FAILED, outcome(HealthCheckCategory.MEDIA));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1, VERIFIED", "1, 61, NOT_VERIFIED", "61, 1, NOT_VERIFIED"})
+    void anEdgeNeedsRecentEvidenceForItsUdpPortAndItsRelayPorts(int udpMinutes, int rangeMinutes, CheckOutcome expected)
+            throws Exception {
+        List<ExternalTrafficObservation> traffic = List.of(
+                new ExternalTrafficObservation(
+                        ExternalTrafficObservation.Kind.TURN_UDP, 3478, OUTSIDE, "", Duration.ofMinutes(udpMinutes)),
+                new ExternalTrafficObservation(
+                        ExternalTrafficObservation.Kind.RELAY_RANGE, 0, OUTSIDE, "", Duration.ofMinutes(rangeMinutes)));
+        outside.relayHost = "10.61.7.1";
+        outside.edges = new EdgeProbeTargets() {
+            @Override
+            public boolean exist() {
+                return true;
+            }
+
+            @Override
+            public List<ObservedRelay> observedRelays() {
+                return List.of(new ObservedRelay("edge dmz", true, "203.0.113.5", 3478, List.of(443), "1-2", traffic));
+            }
+        };
+        outside.participant(OUTSIDE, "transport='relay-tcp' relay='203.0.113.5:443' received='900'");
+        assertEquals(expected, outcome(HealthCheckCategory.MEDIA));
+    }
+
+    @Test
+    void aParticipantVerifiesTheUdpPortButDoesNotOverruleAFailedProbe() throws Exception {
+        String relayed = "transport='relay-udp' relay='203.0.113.1:3478' received='900'";
+        report(OUTSIDE, Duration.ZERO, rangeOpen());
+        outside.participant("10.61.7.9", relayed);
+        outside.participant(OUTSIDE, relayed.replace("900", "0"));
+        outside.participant(OUTSIDE, relayed.replace("113.1", "113.2"));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(HealthCheckCategory.MEDIA));
+        outside.participant(OUTSIDE, relayed);
+        assertEquals(CheckOutcome.VERIFIED, outcome(HealthCheckCategory.MEDIA));
+        report(OUTSIDE, Duration.ZERO, udpBlocked());
+        outside.advance(Duration.ofMinutes(1));
+        outside.participant(OUTSIDE, relayed);
+        assertEquals(CheckOutcome.FAILED, outcome(HealthCheckCategory.MEDIA));
+    }
+
+    @Test
+    void participantsWithoutMediaOutweighEarlierTrafficUntilMediaFlowsAgain() throws Exception {
+        outside.call(OUTSIDE);
+        outside.participant("198.51.100.1", "transport='none'");
+        assertEquals(CheckOutcome.VERIFIED, outcome(HealthCheckCategory.MEDIA), "this participant is merely alone");
+        outside.participant("198.51.100.1", "transport='none' failures='1'");
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(HealthCheckCategory.MEDIA));
+        outside.participant("198.51.100.2", "transport='none' failures='1'");
+        assertEquals(CheckOutcome.FAILED, outcome(HealthCheckCategory.MEDIA));
+        outside.advance(Duration.ofMinutes(1));
+        outside.participant(OUTSIDE, "transport='direct' received='900'");
+        assertEquals(CheckOutcome.VERIFIED, outcome(HealthCheckCategory.MEDIA));
+    }
+
+    @Test
+    void severalParticipantsWithoutUdpCastDoubtUntilAProbeSucceeds() throws Exception {
+        outside.call(OUTSIDE);
+        outside.participant("198.51.100.1", "transport='relay-tls' received='900'");
+        assertEquals(CheckOutcome.VERIFIED, outcome(HealthCheckCategory.MEDIA));
+        outside.participant("198.51.100.2", "transport='relay-tcp' received='900'");
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(HealthCheckCategory.MEDIA));
+        report(OUTSIDE, Duration.ZERO, rangeOpen());
+        assertEquals(CheckOutcome.VERIFIED, outcome(HealthCheckCategory.MEDIA));
+    }
+
+    private OutsideCheck rangeOpen() {
+        return RelayPathChecks.roundTrips(outside.relayHost, "24000-29999", 4, List.of());
     }
 
     @Test

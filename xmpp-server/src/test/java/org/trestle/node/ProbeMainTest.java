@@ -26,7 +26,14 @@ final class ProbeMainTest {
 
     private static String ticket(Instant expires) {
         return new ProbeTargetsAndCredentials(
-                        "t", expires, List.of(), List.of(), InternalNetworkRanges.PRIVATE, List.of(), List.of())
+                        "t",
+                        expires,
+                        List.of(),
+                        List.of(),
+                        InternalNetworkRanges.PRIVATE,
+                        List.of(),
+                        List.of(),
+                        List.of())
                 .encode();
     }
 

@@ -9,8 +9,8 @@ import java.util.function.Function;
 public interface NodeRpc {
 
     /**
-     * Sends a request to a node. Fails if the node is unreachable, does not respond within a few seconds, or runs a
-     * version that does not know the subject.
+     * Sends a request to a node, which may be this one. Fails if the node is unreachable, does not respond within a few
+     * seconds, or runs a version that does not know the subject.
      */
     CompletionStage<byte[]> call(NodeId node, String subject, byte[] request);
 

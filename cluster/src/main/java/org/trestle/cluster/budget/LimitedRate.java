@@ -28,6 +28,10 @@ public enum LimitedRate {
             new RateLimit(5, Duration.ofHours(1)), "In-band registrations per network", "The registration is refused."),
 
     // Calls and the join page.
+    CALL_QUALITY_REPORTS(
+            RateLimit.oneEvery(Duration.ofSeconds(3), 20),
+            "Call quality reports per account",
+            "The report is refused."),
 
     // The store and federation.
     STORE_READ_BYTES(

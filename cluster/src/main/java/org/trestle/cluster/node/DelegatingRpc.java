@@ -35,7 +35,16 @@ final class DelegatingRpc implements NodeRpc {
 
     @Override
     public CompletionStage<byte[]> call(NodeId node, String subject, byte[] request) {
-        return send(transport -> transport.request(node, PREFIX + subject, request, TIMEOUT));
+        return send(transport -> node.equals(transport.self())
+                ? callSelf(transport, subject, request)
+                : transport.request(node, PREFIX + subject, request, TIMEOUT));
+    }
+
+    private CompletionStage<byte[]> callSelf(PeerTransport transport, String subject, byte[] request) {
+        Function<byte[], CompletionStage<byte[]>> handler = handlers.get(subject);
+        return handler == null
+                ? CompletableFuture.failedFuture(new ClusterUnavailableException("this node does not serve " + subject))
+                : CompletableFuture.completedFuture(request).thenComposeAsync(handler, transport.loop());
     }
 
     @Override

@@ -125,8 +125,8 @@ final class EdgeDoctorIT extends EdgeScenarios {
 
     @Test
     void scenario14hCertificateLacksTheName() throws IOException {
-        String publish =
-                "trestle edge publish %s %s/join.key %2$s/join.crt --force".formatted(OTHER_NAME, site.directory);
+        String publish = "trestle edge publish %s %s/join.key %2$s/join.crt %2$s/root.crt --force"
+                .formatted(OTHER_NAME, site.directory);
         try {
             assertNamedFirst(OTHER_NAME + ".*certificate", () -> site.consoleClient("node1", publish));
         } finally {
@@ -224,7 +224,7 @@ final class EdgeDoctorIT extends EdgeScenarios {
                     .toList();
             String output = DmzNetwork.execute(HostService.command(host, probe).toArray(String[]::new));
             System.out.print(output);
-            site.console("trestle probe report " + find("report-\\S+", output));
+            find("The cluster has received these results", output);
         });
     }
 

@@ -52,8 +52,8 @@ public final class RelayEventLogger implements RelayEventListener {
     }
 
     @Override
-    public void receivedFromPeer(InetAddress peer) {
-        observer.receivedFromPeer(peer);
+    public void receivedFromPeer(InetAddress peer, String account) {
+        observer.receivedFromPeer(peer, account);
     }
 
     @Override

@@ -176,7 +176,8 @@ final class MediaForwarder {
             drop = drop == null ? chargeBandwidth(allocation, false, length, now) : drop;
             if (drop == null && !permission.isTrafficReported) {
                 permission.isTrafficReported = true;
-                events.receivedFromPeer(TransportAddress.ip(high, low));
+                events.receivedFromPeer(
+                        TransportAddress.ip(high, low), allocation.user().account());
             }
         }
         if (drop != null) {

@@ -22,8 +22,12 @@ public interface RelayEventListener {
      */
     void refused(FiveTuple client, @Nullable String username, RelayRefusal reason, String detail);
 
-    /** Called for the first packet from a peer after its permission was installed or refreshed. */
-    default void receivedFromPeer(InetAddress peer) {}
+    /**
+     * Called for the first packet from a peer after its permission was installed or refreshed.
+     *
+     * @param account the account of the allocation that has received the packet
+     */
+    default void receivedFromPeer(InetAddress peer, String account) {}
 
     /** Ignores all events. */
     RelayEventListener NONE = new RelayEventListener() {

@@ -159,7 +159,7 @@ final class SimRelay {
         }
 
         @Override
-        public void receivedFromPeer(InetAddress peer) {
+        public void receivedFromPeer(InetAddress peer, String account) {
             activePeers.add(peer.getHostAddress());
         }
 

@@ -85,7 +85,8 @@ public final class BridgeService implements AutoCloseable {
     /**
      * Returns how to run Janus, or null if media is to flow directly between the participants (mesh mode).
      */
-    private static JanusService.@Nullable Settings findJanus(BridgeConfig config, Path directory, MediaBackend mesh) throws ConfigurationException {
+    private static JanusService.@Nullable Settings findJanus(BridgeConfig config, Path directory, MediaBackend mesh)
+            throws ConfigurationException {
         boolean installed = Files.exists(config.janus());
         warn(installed ? SystemJanusCheck.warning(Path.of("/proc/net")) : null);
         if (config.media() == MediaChoice.MESH) {

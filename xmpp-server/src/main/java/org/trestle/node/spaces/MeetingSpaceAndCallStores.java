@@ -42,7 +42,7 @@ public record MeetingSpaceAndCallStores(
     }
 
     /** Returns the one space that an operator's argument identifies by its ID, call ID, URI or name. */
-    MeetingSpace resolve(String typed) throws ConsoleException {
+    public MeetingSpace resolve(String typed) throws ConsoleException {
         MeetingSpace space = spaces.find(typed);
         space = space != null ? space : spaces.findByCallId(typed);
         if (space != null) {

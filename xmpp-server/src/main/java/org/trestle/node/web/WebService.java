@@ -167,6 +167,7 @@ public final class WebService {
                         web.origins()),
                 dependencies.challenges(),
                 dependencies.evidence().identityRoute(),
+                dependencies.evidence().probeRoute(),
                 dependencies.uploads(),
                 dependencies.join());
     }

@@ -9,6 +9,7 @@ import org.trestle.xmpp.feature.bind.Bind2Feature;
 import org.trestle.xmpp.feature.blocking.BlockingFeature;
 import org.trestle.xmpp.feature.bytestreams.BytestreamsFeature;
 import org.trestle.xmpp.feature.calls.CallsFeature;
+import org.trestle.xmpp.feature.calls.quality.CallQualityFeature;
 import org.trestle.xmpp.feature.caps.CapsFeature;
 import org.trestle.xmpp.feature.carbons.CarbonsFeature;
 import org.trestle.xmpp.feature.contact.ContactFeature;
@@ -81,6 +82,7 @@ public final class XmppFeatureCatalog {
                 new RegisterFeature(),
                 new HostMetaFeature(),
                 new CallsFeature(),
+                new CallQualityFeature(),
                 rooms,
                 new SelfPingFeature(rooms),
                 new InvitationFeature(rooms),

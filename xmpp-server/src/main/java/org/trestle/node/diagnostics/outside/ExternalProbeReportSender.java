@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.node.pki.Certificates;
 
 /**
- * Submits the outside probe's report to a node over HTTPS. The node must present a certificate whose fingerprint is
+ * Submits the outside probe's report to a node over HTTPS, directly or through an edge. The node must present a certificate whose fingerprint is
  * listed in the {@link ProbeTargetsAndCredentials}. Blocking.
  */
 public final class ExternalProbeReportSender {
@@ -37,24 +37,28 @@ public final class ExternalProbeReportSender {
     /** @param refusal the node's reason for refusing the report; null if it has accepted it */
     public record Reply(@Nullable String refusal) {}
 
-    ExternalProbeReportSender(ProbeTargetsAndCredentials ticket, Executor threads) {
+    public ExternalProbeReportSender(ProbeTargetsAndCredentials ticket, Executor threads) {
         this.ticket = ticket;
         this.threads = threads;
     }
 
     /**
-     * Sends the report to all HTTPS ports at all addresses concurrently. Returns the first reply that accepts the
+     * Sends the report to all edges, and to all HTTPS ports at all addresses, concurrently. Returns the first reply that accepts the
      * report. If no node accepts it, returns a refusal, or null if no node answers.
      */
-    @Nullable
-    Reply send(OutsideReport report, Set<InetAddress> addresses) {
+    public @Nullable Reply send(OutsideReport report, Set<InetAddress> addresses) {
         String body = "token=" + ticket.token() + "&report=" + report.encode();
         Set<Integer> ports = new TreeSet<>();
         ticket.nodes().forEach(node -> ports.addAll(node.httpsPorts()));
         CompletionService<Optional<Reply>> replies = new ExecutorCompletionService<>(threads);
         List<Future<Optional<Reply>>> attempts = new ArrayList<>();
         for (InetAddress address : addresses) {
-            ports.forEach(port -> attempts.add(replies.submit(() -> post(new InetSocketAddress(address, port), body))));
+            ports.forEach(port -> attempts.add(replies.submit(
+                    () -> post(new InetSocketAddress(address, port), NetUtil.toAddressString(address), body))));
+        }
+        for (ProbeTargetsAndCredentials.EdgeEndpoint edge : ticket.edges()) {
+            attempts.add(
+                    replies.submit(() -> post(new InetSocketAddress(edge.host(), edge.port()), edge.name(), body)));
         }
         Reply best = null;
         try {
@@ -69,17 +73,18 @@ public final class ExternalProbeReportSender {
         return best;
     }
 
-    private Optional<Reply> post(InetSocketAddress target, String body) {
+    private Optional<Reply> post(InetSocketAddress target, String serverName, String body) {
         try (ProbeTlsConnection connection = new ProbeTlsConnection(TIMEOUT)) {
             connection.connect(target);
-            String presented = Certificates.fingerprint(connection
-                    .startTls(NetUtil.toAddressString(target.getAddress()), "http/1.1")
-                    .get(0));
-            if (ticket.nodes().stream().noneMatch(node -> node.fingerprint().equals(presented))) {
+            String presented = Certificates.fingerprint(
+                    connection.startTls(serverName, "http/1.1").get(0));
+            if (ticket.nodes().stream().noneMatch(node -> node.fingerprint().equals(presented))
+                    && ticket.edges().stream()
+                            .noneMatch(edge -> edge.fingerprint().equals(presented))) {
                 return Optional.empty();
             }
-            String response =
-                    connection.exchange("POST " + PATH + " HTTP/1.1\r\nHost: " + NetUtil.toSocketAddressString(target)
+            String response = connection.exchange(
+                    "POST " + PATH + " HTTP/1.1\r\nHost: " + NetUtil.toSocketAddressString(serverName, target.getPort())
                             + "\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: " + body.length()
                             + "\r\nConnection: close\r\n\r\n" + body);
             Matcher error = ERROR.matcher(response);

@@ -25,7 +25,8 @@ public record ProbeTargetsAndCredentials(
         List<String> joinNames,
         InternalNetworkRanges inside,
         List<NodeEndpoints> nodes,
-        List<RelayEndpoints> relays) {
+        List<RelayEndpoints> relays,
+        List<EdgeEndpoint> edges) {
     public static final String PREFIX = "ticket-";
 
     /**
@@ -38,6 +39,14 @@ public record ProbeTargetsAndCredentials(
      */
     public record NodeEndpoints(
             String host, int clientPort, List<Integer> httpsPorts, String identity, String fingerprint) {}
+
+    /**
+     * The HTTPS port of an edge, through which the probe can submit its report.
+     *
+     * @param name a name that the edge publishes
+     * @param fingerprint the fingerprint of the certificate for that name
+     */
+    public record EdgeEndpoint(String host, int port, String name, String fingerprint) {}
 
     /**
      * The public ports of a TURN relay.
@@ -61,7 +70,14 @@ public record ProbeTargetsAndCredentials(
      */
     public static ProbeTargetsAndCredentials ofDomain(String domain) {
         return new ProbeTargetsAndCredentials(
-                "", Instant.MAX, List.of(domain), List.of(), InternalNetworkRanges.PRIVATE, List.of(), List.of());
+                "",
+                Instant.MAX,
+                List.of(domain),
+                List.of(),
+                InternalNetworkRanges.PRIVATE,
+                List.of(),
+                List.of(),
+                List.of());
     }
 
     public String encode() {
@@ -86,6 +102,8 @@ public record ProbeTargetsAndCredentials(
                 relay.range(),
                 relay.login() == null ? "" : relay.login().username(),
                 relay.login() == null ? "" : relay.login().password())));
+        edges.forEach(edge ->
+                rows.add(List.of("edge", edge.host(), Integer.toString(edge.port()), edge.name(), edge.fingerprint())));
         return CopyPasteTokenCodec.encode(PREFIX, rows);
     }
 
@@ -113,6 +131,9 @@ public record ProbeTargetsAndCredentials(
                                 ports(row.get(4)),
                                 row.get(5),
                                 row.get(6).isEmpty() ? null : new ProbeLogin(row.get(6), row.get(7))))
+                        .toList(),
+                tagged(rows, "edge")
+                        .map(row -> new EdgeEndpoint(row.get(1), Integer.parseInt(row.get(2)), row.get(3), row.get(4)))
                         .toList());
     }
 

@@ -2,40 +2,36 @@ package org.trestle.node.diagnostics.reachability;
 
 import java.util.List;
 import org.trestle.node.diagnostics.outside.ProbeTargetsAndCredentials;
+import org.trestle.node.shell.ConsoleException;
 
 /**
- * Supplies the edge proxies' addresses that the outside probe should test. In a cluster with edges, outside clients use
- * the edges' TURN relays instead of the nodes' relays. Traffic through the edges is evaluated separately, by the edge
- * diagnostics. The methods must not block.
+ * Describes the edges to the outside probe and to the doctor. In a cluster with edges, outside clients use the edges'
+ * TURN relays instead of the nodes' relays. The default methods describe a cluster without edges.
  */
 public interface EdgeProbeTargets {
-    /** A cluster without edges. */
-    EdgeProbeTargets NONE = new EdgeProbeTargets() {
-        @Override
-        public boolean exist() {
-            return false;
-        }
+    EdgeProbeTargets NONE = new EdgeProbeTargets() {};
 
-        @Override
-        public List<ProbeTargetsAndCredentials.RelayEndpoints> relays() {
-            return List.of();
-        }
+    default boolean exist() {
+        return false;
+    }
 
-        @Override
-        public List<String> joinNames() {
-            return List.of();
-        }
-    };
+    /** Returns the edges' TURN relays that are offered to outside clients, each with newly issued credentials. */
+    default List<ProbeTargetsAndCredentials.RelayEndpoints> relays() {
+        return List.of();
+    }
 
-    boolean exist();
+    /** Returns the same relays with the traffic that they have seen. Blocks while it asks the edges. */
+    default List<ObservedRelay> observedRelays() throws ConsoleException {
+        return List.of();
+    }
 
-    /**
-     * Returns the edge proxies' TURN relays that are offered to outside clients, each with newly issued credentials.
-     */
-    List<ProbeTargetsAndCredentials.RelayEndpoints> relays();
+    /** Returns the HTTPS ports through which the probe can submit its report. */
+    default List<ProbeTargetsAndCredentials.EdgeEndpoint> httpsEndpoints() {
+        return List.of();
+    }
 
-    /**
-     * Returns the host names, with optional ports, under which the edge proxies serve the web page for joining calls.
-     */
-    List<String> joinNames();
+    /** Returns the host names, with optional ports, under which the edges serve the web page for joining calls. */
+    default List<String> joinNames() {
+        return List.of();
+    }
 }

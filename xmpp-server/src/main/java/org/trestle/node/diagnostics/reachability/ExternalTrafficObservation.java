@@ -7,15 +7,15 @@ import java.util.stream.Stream;
 import org.trestle.node.console.DurationText;
 
 /**
- * The latest traffic of one kind that a node has seen.
+ * The latest traffic of one kind that a node or an edge has seen.
  *
  * @param port the node's port; 0 if the kind has none
  * @param source the sender's address
  * @param detail for relay traffic, the relay's advertised address at that time; for {@link Kind#JOIN_HOST}, the host
  */
-record ExternalTrafficObservation(Kind kind, int port, String source, String detail, Duration age) {
+public record ExternalTrafficObservation(Kind kind, int port, String source, String detail, Duration age) {
 
-    enum Kind {
+    public enum Kind {
         /** A TCP connection from outside. */
         CONNECTION,
         OUTSIDE_LOGIN,

@@ -26,6 +26,15 @@ import org.trestle.xmpp.stream.LoginListener;
  * are not. Thread-safe and lock-free.
  */
 public final class ExternalTrafficTracker implements RelayEventListener {
+    /** The TURN account of the outside probe. */
+    public static final String PROBE_ACCOUNT = "outside-probe";
+
+    /** The TURN account of the browser's relay check. */
+    public static final String RELAY_CHECK_ACCOUNT = "relay-check";
+
+    /** A test that fails also reaches some ports, so only its report counts as evidence, and not its traffic. */
+    private static final Set<String> TEST_ACCOUNTS = Set.of(PROBE_ACCOUNT, RELAY_CHECK_ACCOUNT);
+
     /**
      * The size of the hash table of TURN requests over UDP that received an authentication challenge but did not lead
      * to an allocation. On a collision, the newer request replaces the older one, which only makes a diagnosis less
@@ -131,7 +140,9 @@ public final class ExternalTrafficTracker implements RelayEventListener {
         if (client.transport() == Transport.UDP) {
             challenges.set(slot(client), null);
         }
-        if (isOutside(source) && client.transport() != Transport.DTLS) {
+        if (isOutside(source)
+                && client.transport() != Transport.DTLS
+                && !TEST_ACCOUNTS.contains(allocation.account())) {
             ExternalTrafficObservation.Kind kind = client.transport() == Transport.UDP
                     ? ExternalTrafficObservation.Kind.TURN_UDP
                     : ExternalTrafficObservation.Kind.TURN_TCP;
@@ -140,8 +151,8 @@ public final class ExternalTrafficTracker implements RelayEventListener {
     }
 
     @Override
-    public void receivedFromPeer(InetAddress peer) {
-        if (isOutside(peer)) {
+    public void receivedFromPeer(InetAddress peer, String account) {
+        if (isOutside(peer) && !TEST_ACCOUNTS.contains(account)) {
             record(ExternalTrafficObservation.Kind.RELAY_RANGE, 0, peer, relayAddress);
         }
     }

@@ -60,9 +60,12 @@ final class LoginReachabilityCheck {
                     LOGINS,
                     "no user has logged in " + (isPublic ? "from outside " : "") + "in the last "
                             + DurationText.format(lifetime),
-                    isPublic
-                            ? "run \"probe ticket\", and then the command that it prints on a machine outside the firewall"
-                            : "log in with an XMPP client"));
+                    // Behind an edge, the probe has no client port to test unless an XMPP domain is published.
+                    ports.isEmpty() && !reported.about(Subject.JOIN_NAME).isEmpty()
+                            ? "join a call from outside the firewall"
+                            : isPublic
+                                    ? "run \"probe ticket\", and then the command that it prints on a machine outside the firewall"
+                                    : "log in with an XMPP client"));
         }
         for (NodeReachabilityObservations node : nodes) {
             node.traffic().stream()

@@ -33,11 +33,34 @@ public final class ProbeReportRoute implements JsonRoute {
 
     /**
      * Returns the HTTP route that serves this node's identifying token. It is a route of its own because it must be
-     * available wherever the web page for joining calls is served, whereas the endpoints for probe reports need not be.
+     * available wherever the web page for joining calls is served, whereas the endpoint for browser reports must not be.
      */
     public HttpRoute identityRoute() {
         return new ClusterIdentityRoute(
                 () -> ReachabilityReportStore.identity(store.parts().cluster().self()));
+    }
+
+    /**
+     * Returns the part of this route that accepts the outside probe's reports. Edges serve it too, because the probe may
+     * have no other way to a node. It requires the token of a ticket.
+     */
+    public HttpRoute probeRoute() {
+        return new JsonRoute() {
+            @Override
+            public boolean serves(String path) {
+                return path.equals(ExternalProbeReportSender.PATH);
+            }
+
+            @Override
+            public int maxBodyBytes() {
+                return MAX_BODY_BYTES;
+            }
+
+            @Override
+            public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
+                return ProbeReportRoute.this.answer(request);
+            }
+        };
     }
 
     /** Returns whether a check from this address counts as evidence from outside. */

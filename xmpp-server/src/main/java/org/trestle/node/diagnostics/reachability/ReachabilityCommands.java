@@ -8,6 +8,7 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.net.SubjectAltNames;
+import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
@@ -35,6 +37,7 @@ import org.trestle.node.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.turn.probe.ProbeLogin;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import org.trestle.xmpp.feature.calls.quality.CallQualityLog;
 
 /**
  * The commands for testing whether the cluster is reachable from outside the firewall, and the {@code xmpp doctor}
@@ -122,6 +125,7 @@ public final class ReachabilityCommands implements Subsystem {
 
     @Override
     public List<DiagnosticFinding> findings() throws ConsoleException {
+        CompletionStage<CallQualityLog.Collected> reports = CallQualityLog.collect(parts.cluster());
         ReachabilityReportStore.ClusterEvidence evidence = store.collect();
         List<KnownRelay> relays = outsideRelays();
         InternalNetworkRanges inside = parts.config().inside();
@@ -132,17 +136,22 @@ public final class ReachabilityCommands implements Subsystem {
                         .anyMatch(known -> !inside.contains(known.relay().host()));
         List<DiagnosticFinding> found = new ArrayList<>(LoginReachabilityCheck.findings(
                 evidence.nodes(), isPublic, parts.config().lifetime()));
+        ParticipantReportCheck calls = new ParticipantReportCheck(
+                Await.done(reports, ReachabilityReportStore.QUERY_TIMEOUT).participants(),
+                parts.traffic()::isOutside,
+                parts.clock().get(),
+                parts.config().lifetime());
         found.addAll(TurnReachabilityCheck.findings(
-                evidence.nodes(), relays, dependencies.hasExternalRelays().getAsBoolean(), parts.config()));
+                evidence.nodes(),
+                relays,
+                dependencies.edges().observedRelays(),
+                calls,
+                dependencies.hasExternalRelays().getAsBoolean(),
+                parts.config()));
         evidence.nodes()
                 .forEach(node -> node.latest(ExternalTrafficObservation.Kind.JOIN_HOST, 0)
                         .filter(sighting -> sighting.age().compareTo(HOST_WARNING_LIFETIME) < 0)
                         .ifPresent(sighting -> found.add(unpublishedHost(node, sighting))));
-        found.addAll(TurnReachabilityCheck.ofEdges(
-                evidence.nodes(),
-                dependencies.edges().relays().stream()
-                        .map(ProbeTargetsAndCredentials.RelayEndpoints::host)
-                        .collect(Collectors.toSet())));
         if (!evidence.silent().isEmpty()) {
             found.add(DiagnosticFinding.silentNodes(evidence.silent()));
         }
@@ -198,7 +207,8 @@ public final class ReachabilityCommands implements Subsystem {
                 store.collect().nodes().stream()
                         .map(NodeReachabilityObservations::endpoints)
                         .toList(),
-                relays);
+                relays,
+                dependencies.edges().httpsEndpoints());
     }
 
     /**

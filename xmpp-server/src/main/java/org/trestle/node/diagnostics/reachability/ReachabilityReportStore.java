@@ -42,7 +42,7 @@ public final class ReachabilityReportStore {
 
     private static final String EVIDENCE = "reachability.evidence";
     private static final String TOKEN = "reachability.token";
-    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(4);
+    static final Duration QUERY_TIMEOUT = Duration.ofSeconds(4);
     private static final int MAX_TOKENS = 32;
 
     private final Dependencies parts;

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.trestle.node.console.CheckOutcome;
 import org.trestle.node.console.DiagnosticFinding;
@@ -21,13 +20,12 @@ import org.trestle.node.turn.AdvertisedRelayStatus;
 import org.trestle.node.turn.ClusterRelayRegistry.KnownRelay;
 
 /**
- * Evaluates observed traffic and probe reports to decide whether clients and peers outside the firewall can reach the
+ * Evaluates observed traffic, probe reports and the reports of calls to decide whether clients and peers outside the firewall can reach the
  * TURN relays.
  */
 final class TurnReachabilityCheck {
-    static final String HOW_TO_VERIFY =
-            "run \"probe ticket\", and then the command that it prints on a machine outside "
-                    + "the firewall; or open /relay-check in a browser there";
+    private static final String RUN_PROBE =
+            "run \"probe ticket\", and then the command that it prints on a machine outside the firewall";
 
     private static final String EDGE_REMEDY =
             "in the outer firewall, allow these ports to and from the edge without changing their numbers, and check "
@@ -43,61 +41,51 @@ final class TurnReachabilityCheck {
     private final List<DiagnosticFinding> found = new ArrayList<>();
     private final Map<String, List<String>> untested = new LinkedHashMap<>();
 
-    private TurnReachabilityCheck(List<NodeReachabilityObservations> nodes) {
+    private final ParticipantReportCheck calls;
+    private final Duration lifetime;
+
+    private TurnReachabilityCheck(
+            List<NodeReachabilityObservations> nodes, ParticipantReportCheck calls, Duration lifetime) {
+        this.calls = calls;
+        this.lifetime = lifetime;
         this.nodes = nodes;
         this.reported = LatestExternalCheckResults.of(nodes);
     }
 
     /**
-     * @param relays the relays that accept allocations
+     * @param relays the nodes' relays that accept allocations
+     * @param edges the edges' relays that accept allocations
      * @param hasOtherRelays whether clients are also offered TURN servers that are not nodes of this cluster
      */
     static List<DiagnosticFinding> findings(
             List<NodeReachabilityObservations> nodes,
             List<KnownRelay> relays,
+            List<ObservedRelay> edges,
+            ParticipantReportCheck calls,
             boolean hasOtherRelays,
             ReachabilityConfig config) {
-        TurnReachabilityCheck media = new TurnReachabilityCheck(nodes);
+        TurnReachabilityCheck media = new TurnReachabilityCheck(nodes, calls, config.lifetime());
         List<KnownRelay> hidden = relays.stream()
                 .filter(known -> config.inside().contains(known.relay().host()))
                 .toList();
         if (!hidden.isEmpty()) {
             media.privateAddresses(hidden, hasOtherRelays);
         }
-        relays.stream().filter(known -> !hidden.contains(known)).forEach(media::relay);
+        relays.stream()
+                .filter(known -> !hidden.contains(known))
+                .map(media::observed)
+                .forEach(media::relay);
+        edges.forEach(media::relay);
+        // The relay check in a browser tests only the nodes' relays.
+        String howToVerify = RUN_PROBE + (edges.isEmpty() ? "; or open /relay-check in a browser there" : "");
         media.untested.forEach((ports, names) -> media.found.add(DiagnosticFinding.notVerified(
                 Layer.NETWORK,
                 MEDIA,
                 "nothing from outside has reached " + ports + " of " + String.join(", ", names) + " in the last "
                         + DurationText.format(config.lifetime()),
-                HOW_TO_VERIFY)));
+                howToVerify)));
+        media.found.addAll(calls.findings(media.reported));
         return media.found;
-    }
-
-    /**
-     * Returns the findings about the edge proxies' TURN relays, based on the reports of the outside probe and of the
-     * browser test. {@code hosts} contains the addresses of these relays. Their observed traffic is evaluated
-     * separately, by the edge diagnostics.
-     */
-    static List<DiagnosticFinding> ofEdges(List<NodeReachabilityObservations> nodes, Set<String> hosts) {
-        List<DiagnosticFinding> found = new ArrayList<>();
-        for (Subject subject : List.of(Subject.TURN_UDP, Subject.RELAY_RANGE, Subject.TURN_TCP)) {
-            for (LatestExternalCheckResults.Reported each :
-                    LatestExternalCheckResults.of(nodes).about(subject)) {
-                OutsideCheck check = each.check();
-                if (hosts.contains(check.host())) {
-                    boolean isOutage = check.outcome() == CheckOutcome.FAILED && subject != Subject.TURN_TCP;
-                    found.add(new DiagnosticFinding(
-                            check.outcome(),
-                            Layer.NETWORK,
-                            isOutage ? MEDIA : Set.of(),
-                            each.description(),
-                            check.outcome() == CheckOutcome.FAILED ? EDGE_REMEDY : check.remedy(),
-                            Set.of()));
-                }
-            }
-        }
-        return found;
     }
 
     /**
@@ -127,62 +115,71 @@ final class TurnReachabilityCheck {
                         : DiagnosticFinding.notVerified(Layer.NETWORK, MEDIA, description, remedy));
     }
 
-    private void relay(KnownRelay known) {
+    private ObservedRelay observed(KnownRelay known) {
         AdvertisedRelayStatus relay = known.relay();
-        List<String> missing = new ArrayList<>();
-        if (!port(
-                known,
-                Subject.TURN_UDP,
-                ExternalTrafficObservation.Kind.TURN_UDP,
+        return new ObservedRelay(
+                known.name(),
+                false,
+                relay.host(),
                 relay.port(),
-                "UDP port " + relay.port())) {
-            missing.add("UDP port " + relay.port());
+                Stream.of(relay.port(), relay.tlsPort(), relay.sharedPort())
+                        .filter(port -> port != 0)
+                        .toList(),
+                relay.relayPorts().first() + "-" + relay.relayPorts().last(),
+                nodes.stream()
+                        .filter(node ->
+                                node.endpoints().identity().equals(ReachabilityReportStore.identity(relay.node())))
+                        .flatMap(node -> node.traffic().stream())
+                        .filter(sighting -> sighting.kind() == ExternalTrafficObservation.Kind.UNFINISHED_REQUEST
+                                || isCurrentAddress(sighting.detail(), relay.host()))
+                        .toList());
+    }
+
+    private void relay(ObservedRelay relay) {
+        List<String> missing = new ArrayList<>();
+        String udp = "UDP port " + relay.port();
+        if (!port(relay, Subject.TURN_UDP, ExternalTrafficObservation.Kind.TURN_UDP, relay.port(), udp)) {
+            missing.add(udp);
         }
-        String range = "the relay ports " + relay.relayPorts().first() + "-"
-                + relay.relayPorts().last();
-        if (!port(known, Subject.RELAY_RANGE, ExternalTrafficObservation.Kind.RELAY_RANGE, 0, range)) {
+        String range = "the relay ports " + relay.range();
+        if (!port(relay, Subject.RELAY_RANGE, ExternalTrafficObservation.Kind.RELAY_RANGE, 0, range)) {
             missing.add(range);
         }
         if (!missing.isEmpty()) {
             untested.computeIfAbsent(String.join(" or ", missing), first -> new ArrayList<>())
-                    .add(known.name());
+                    .add(relay.name());
         }
         // Report the TCP and TLS ports only if there is evidence about them. They are fallbacks for UDP, so an untested
         // one is not listed as unverified.
-        IntStream.of(relay.port(), relay.tlsPort(), relay.sharedPort())
-                .filter(port -> port != 0)
-                .forEach(port -> port(
-                        known, Subject.TURN_TCP, ExternalTrafficObservation.Kind.TURN_TCP, port, "TCP port " + port));
+        for (int port : relay.tcpPorts()) {
+            port(relay, Subject.TURN_TCP, ExternalTrafficObservation.Kind.TURN_TCP, port, "TCP port " + port);
+        }
     }
 
     /**
-     * Adds the finding about whether one TURN relay port is reachable from outside. Returns false if neither a test
-     * result nor observed traffic exists for the port.
+     * Adds the finding about whether one TURN relay port is reachable from outside. Returns false if there is no
+     * evidence about the port.
      */
     private boolean port(
-            KnownRelay known, Subject subject, ExternalTrafficObservation.Kind kind, int port, String name) {
-        String host = known.relay().host();
+            ObservedRelay relay, Subject subject, ExternalTrafficObservation.Kind kind, int port, String name) {
         Set<HealthCheckCategory> functions = subject == Subject.TURN_TCP ? Set.of() : MEDIA;
-        List<NodeReachabilityObservations> owners = nodes.stream()
-                .filter(node -> node.endpoints()
-                        .identity()
-                        .equals(ReachabilityReportStore.identity(known.relay().node())))
-                .toList();
-        ExternalTrafficObservation traffic = owners.stream()
-                .flatMap(node -> node.latest(kind, port).stream())
-                .filter(sighting -> isCurrentAddress(sighting.detail(), host))
-                .findFirst()
+        ExternalTrafficObservation traffic = relay.latest(kind, port)
+                .filter(sighting -> sighting.age().compareTo(lifetime) <= 0)
                 .orElse(null);
         LatestExternalCheckResults.Reported tested =
-                reported.newest(subject, host, port).orElse(null);
+                reported.newest(subject, relay.host(), port).orElse(null);
+        String participant = subject == Subject.RELAY_RANGE
+                ? null
+                : calls.mediaThrough(relay.host(), port, subject == Subject.TURN_UDP);
         if (tested != null && tested.check().outcome() == CheckOutcome.FAILED) {
             boolean hasNewerTraffic =
                     traffic != null && traffic.age().compareTo(tested.report().age()) < 0;
             // Report the failed check, unless traffic has arrived at the port since the check. For the relay port
             // range, newer traffic only reduces the failure to a warning. That traffic may have been replies, which a
-            // stateful firewall passes even through a closed port.
+            // stateful firewall passes even through a closed port. The report of a participant is never enough to
+            // overrule a failed check, because anyone in a call can send one.
             if (!hasNewerTraffic || subject == Subject.RELAY_RANGE) {
-                found.add(failure(tested, owners, hasNewerTraffic ? Set.of() : functions));
+                found.add(failure(tested, relay, hasNewerTraffic ? Set.of() : functions));
                 if (!hasNewerTraffic) {
                     return true;
                 }
@@ -190,9 +187,12 @@ final class TurnReachabilityCheck {
         }
         if (tested != null && tested.check().outcome() == CheckOutcome.VERIFIED) {
             found.add(DiagnosticFinding.verified(Layer.NETWORK, functions, tested.description()));
+        } else if (participant != null) {
+            found.add(DiagnosticFinding.verified(
+                    Layer.NETWORK, functions, name + " of " + relay.name() + " carried media to " + participant));
         } else if (traffic != null) {
             found.add(DiagnosticFinding.verified(
-                    Layer.NETWORK, functions, name + " of " + known.name() + " received traffic " + traffic.origin()));
+                    Layer.NETWORK, functions, name + " of " + relay.name() + " received traffic " + traffic.origin()));
         } else if (tested != null) {
             found.add(DiagnosticFinding.notVerified(
                     Layer.NETWORK,
@@ -200,7 +200,7 @@ final class TurnReachabilityCheck {
                     tested.description(),
                     tested.check().remedy()));
         }
-        return tested != null || traffic != null;
+        return tested != null || traffic != null || participant != null;
     }
 
     /**
@@ -219,18 +219,17 @@ final class TurnReachabilityCheck {
      * the probe's requests never arrived or the responses were lost.
      */
     private static DiagnosticFinding failure(
-            LatestExternalCheckResults.Reported tested,
-            List<NodeReachabilityObservations> owners,
-            Set<HealthCheckCategory> functions) {
+            LatestExternalCheckResults.Reported tested, ObservedRelay relay, Set<HealthCheckCategory> functions) {
         OutsideCheck check = tested.check();
         ReceivedProbeReport report = tested.report();
-        if (check.subject() != Subject.TURN_UDP
-                || owners.isEmpty()
-                || report.report().from().isEmpty()) {
+        if (relay.isEdge()) {
+            return new DiagnosticFinding(Layer.NETWORK, functions, tested.description(), EDGE_REMEDY);
+        }
+        if (check.subject() != Subject.TURN_UDP || report.report().from().isEmpty()) {
             return new DiagnosticFinding(Layer.NETWORK, functions, tested.description(), check.remedy());
         }
         Duration sinceStart = report.age().plus(report.report().duration()).plus(REPORT_DELAY);
-        boolean hasArrived = owners.get(0).traffic().stream()
+        boolean hasArrived = relay.traffic().stream()
                 .anyMatch(sighting -> sighting.kind() == ExternalTrafficObservation.Kind.UNFINISHED_REQUEST
                         && sighting.source().equals(report.report().from())
                         && sighting.age().compareTo(sinceStart) < 0);

@@ -154,8 +154,10 @@ record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
             if (names.isEmpty()) {
                 lines.add(line("Published", "no name yet (\"trestle edge publish <name>\")"));
             }
-            lines.add(line(
-                    "Paths", "/join, /api/join, /xmpp-websocket, /http-bind, /.well-known/host-meta, ACME challenges"));
+            lines.add(
+                    line(
+                            "Paths",
+                            "/join, /api/join, /api/probe/report, /xmpp-websocket, /http-bind, /.well-known/host-meta, ACME challenges"));
         }
         if (!survey.unresponsive().isEmpty()) {
             lines.add(line("No answer", String.join(", ", survey.unresponsive())));

@@ -2,7 +2,6 @@ package org.trestle.node.edge.admin;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -10,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.EdgeStatusReport.Activity;
-import org.trestle.edge.protocol.EdgeStatusReport.RelayState;
 import org.trestle.net.peer.AddressScope;
 import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.console.DiagnosticFinding.Layer;
@@ -21,7 +19,10 @@ import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.probe.AllocationProbe;
 import org.trestle.turn.relay.RelayRefusal;
 
-/** The doctor's findings about the TURN relay of one edge. */
+/**
+ * The doctor's findings about the TURN relay of one edge. Whether outside clients reach it is evaluated in
+ * {@code diagnostics.reachability}, like the same question for the nodes' relays.
+ */
 final class EdgeTurnRelayDiagnostics {
     private static final Set<HealthCheckCategory> MEDIA = Set.of(HealthCheckCategory.MEDIA);
 
@@ -69,7 +70,7 @@ final class EdgeTurnRelayDiagnostics {
             relay.innerPort(probe);
         }
         relay.refusals();
-        relay.outsideTraffic();
+        relay.publicAddress();
         relay.certificate();
         return relay.found;
     }
@@ -150,15 +151,11 @@ final class EdgeTurnRelayDiagnostics {
                                         "the client must request new credentials; if this continues, compare the clocks of the edge and the nodes")));
     }
 
-    private void outsideTraffic() {
-        Activity udp = report.relay().sighting(RelayState.UDP_CLIENTS);
-        Activity tcp = report.relay().sighting(RelayState.TCP_CLIENTS);
-        Activity peers = report.relay().sighting(RelayState.PEERS);
+    private void publicAddress() {
         Activity outsideClient = Stream.concat(report.arrivals().stream(), report.relay().sightings().stream())
                 .filter(arrival -> !AddressScope.isInternal(arrival.address()))
                 .findFirst()
                 .orElse(null);
-        String range = "the relay ports " + profile.firstRelayPort() + "-" + profile.lastRelayPort();
         if (outsideClient != null && AddressScope.isInternal(profile.publicHost())) {
             found.add(new DiagnosticFinding(
                     Layer.NETWORK,
@@ -166,38 +163,6 @@ final class EdgeTurnRelayDiagnostics {
                     name + " has the wrong public address: it advertises the private address " + profile.publicHost()
                             + " to clients on the internet (" + EdgeStatusView.latest(outsideClient) + ")",
                     EdgeDiagnostics.SET_PUBLIC_ADDRESS));
-        } else if (udp == null && tcp == null) {
-            found.add(DiagnosticFinding.notVerified(
-                    Layer.NETWORK,
-                    MEDIA,
-                    "no outside client has reached the relay of " + name + " at " + profile.publicHost()
-                            + (report.arrivals().isEmpty()
-                                    ? ""
-                                    : ", although clients connect through the edge; if their media is stuck, this public address is wrong, or the outer firewall blocks UDP port "
-                                            + profile.turnPort() + " and " + range),
-                    EdgeDiagnostics.HOW_TO_VERIFY));
-        } else {
-            Activity latest = Objects.requireNonNullElse(udp, tcp);
-            found.add(DiagnosticFinding.verified(
-                    Layer.NETWORK,
-                    MEDIA,
-                    "outside clients use the relay of " + name + ", " + EdgeStatusView.latest(latest)));
-            if (udp == null) {
-                found.add(DiagnosticFinding.notVerified(
-                        Layer.NETWORK,
-                        Set.of(),
-                        "outside clients have reached the relay of " + name
-                                + " only over TCP: the outer firewall may block UDP port " + profile.turnPort(),
-                        EdgeDiagnostics.HOW_TO_VERIFY));
-            }
-            if (peers == null) {
-                found.add(DiagnosticFinding.notVerified(
-                        Layer.NETWORK,
-                        Set.of(),
-                        "nothing from outside has reached " + range + " of " + name
-                                + ": the outer firewall may block them",
-                        EdgeDiagnostics.HOW_TO_VERIFY));
-            }
         }
     }
 

@@ -12,6 +12,7 @@ import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.diagnostics.reachability.ExternalTrafficTracker;
 import org.trestle.node.turn.AdvertisedRelayStatus;
 import org.trestle.node.turn.ClusterRelayRegistry;
 import org.trestle.node.web.body.JsonResponses;
@@ -26,9 +27,8 @@ import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 public final class RelayCheckRoute implements JsonRoute {
     private static final Duration LIFETIME = Duration.ofMinutes(5);
     /** The user name that appears in the relays' statistics and refusals. */
-    private static final String USER_NAME = "relay-check";
-
     private final ClusterRelayRegistry relays;
+
     private final AdminAuthenticator administrators;
     private final boolean open;
     private final Predicate<InetAddress> outside;
@@ -66,7 +66,7 @@ public final class RelayCheckRoute implements JsonRoute {
     }
 
     private HttpRouteResponse listRelays(HttpRequest request) {
-        ExtDiscoServiceProvider.Login login = relays.login(USER_NAME, LIFETIME);
+        ExtDiscoServiceProvider.Login login = relays.login(ExternalTrafficTracker.RELAY_CHECK_ACCOUNT, LIFETIME);
         if (login == null) {
             return JsonResponses.error(
                     HttpResponseStatus.SERVICE_UNAVAILABLE,

@@ -34,7 +34,8 @@ final class CopyPasteTokenCodecTest {
                     "turn.example",
                     List.of(5349, 443),
                     "1-2",
-                    new ProbeLogin("user", "password"))));
+                    new ProbeLogin("user", "password"))),
+            List.of(new ProbeTargetsAndCredentials.EdgeEndpoint("203.0.113.5", 443, "join.example", "EF:01")));
 
     @Test
     void survivesLineBreaksThatATerminalInserts() throws ConsoleException {

@@ -28,7 +28,11 @@ import org.trestle.turn.relay.AllocationView;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.Transport;
 import org.trestle.turn.stun.TransportAddress;
+import org.trestle.xmpp.feature.calls.quality.CallQualityLog;
+import org.trestle.xmpp.feature.calls.quality.ParticipantQuality;
+import org.trestle.xmpp.feature.calls.quality.QualityReport;
 import org.trestle.xmpp.stream.LoginListener;
+import org.trestle.xmpp.xml.Element;
 
 /** The reachability checks of one node, with a clock and relays that the test controls. */
 public final class FakeReachability {
@@ -41,6 +45,11 @@ public final class FakeReachability {
     private final ExternalTrafficTracker traffic = new ExternalTrafficTracker(CONFIG, nanos::get);
     private final ReachabilityReportStore store;
     private final NodeId self;
+
+    /** The reports of this node's participants. */
+    public final CallQualityLog quality;
+
+    public EdgeProbeTargets edges = EdgeProbeTargets.NONE;
 
     /** The address that this node's relay advertises. */
     public String relayHost = "203.0.113.1";
@@ -59,7 +68,25 @@ public final class FakeReachability {
                 domains,
                 List::of,
                 nanos::get,
-                () -> NOW));
+                this::now));
+        quality = new CallQualityLog(cluster.rpc(), this::now);
+    }
+
+    private Instant now() {
+        return NOW.plusNanos(nanos.get());
+    }
+
+    /** Records the report of a participant who is connected from this address. */
+    public void participant(String source, String attributes) {
+        quality.add(
+                new ParticipantQuality.Participant("call", "space", NOW, "guest@" + source, "Guest", source),
+                QualityReport.parse(Element.parse("<report xmlns='urn:test' call='call@cb1' " + attributes + "/>")));
+    }
+
+    /** Records the traffic of an outside probe that has reached the UDP port and a relay port. */
+    public void probeTraffic(String source) {
+        allocate(source, ExternalTrafficTracker.PROBE_ACCOUNT);
+        traffic.receivedFromPeer(address(source), ExternalTrafficTracker.PROBE_ACCOUNT);
     }
 
     List<KnownRelay> relays() {
@@ -81,16 +108,14 @@ public final class FakeReachability {
 
     public Subsystem subsystem() {
         return new ReachabilityCommands(
-                store,
-                new ReachabilityCommands.Dependencies(
-                        lifetime -> null, () -> false, EdgeProbeTargets.NONE, new SecureRandom()));
+                store, new ReachabilityCommands.Dependencies(lifetime -> null, () -> false, edges, new SecureRandom()));
     }
 
     /** Records a login, an allocation over UDP and a relayed packet, all from this address. */
     public void call(String source) {
         login(source);
         allocate(source);
-        traffic.receivedFromPeer(address(source));
+        traffic.receivedFromPeer(address(source), "user");
     }
 
     public void login(String source) {
@@ -102,11 +127,15 @@ public final class FakeReachability {
     }
 
     public void allocate(String source) {
+        allocate(source, "user");
+    }
+
+    private void allocate(String source, String account) {
         traffic.opened(new AllocationView(
                 1,
                 udpFrom(source),
-                "user",
-                "user",
+                account,
+                account,
                 "epoch 1",
                 List.of(TransportAddress.of(address(relayHost), 24001)),
                 false,

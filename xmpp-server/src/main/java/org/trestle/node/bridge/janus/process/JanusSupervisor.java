@@ -149,7 +149,10 @@ public final class JanusSupervisor implements AutoCloseable {
     }
 
     private void connect(
-            JanusLauncher.Running janus, InetSocketAddress control, String secret, CompletableFuture<JanusSession> result) {
+            JanusLauncher.Running janus,
+            InetSocketAddress control,
+            String secret,
+            CompletableFuture<JanusSession> result) {
         if (!isCurrent(janus)) {
             return;
         }

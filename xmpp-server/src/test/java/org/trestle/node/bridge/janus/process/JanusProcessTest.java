@@ -78,7 +78,8 @@ final class JanusProcessTest {
     @ParameterizedTest
     @CsvSource({"1102 (1.1.2), true", "1400 (1.4.0), true", "1401 (1.4.1), false", "2000 (1.10.0), false"})
     void versionsWithoutTheSimulcastFixGetAWarning(String version, boolean warns) throws IOException {
-        String warning = install("echo 'Janus version: " + version + "'; exit 1").checkVersion();
+        String warning =
+                install("echo 'Janus version: " + version + "'; exit 1").checkVersion();
         assertEquals(warns, warning != null && warning.contains("VP8 simulcast"), warning);
         assertEquals(warns, warning != null, warning);
     }
@@ -96,15 +97,15 @@ final class JanusProcessTest {
         JanusLauncher launcher = new ChildJanusLauncher(prefix.resolve("data"));
         String output = "";
         for (String secret : List.of("old", "new")) {
-            JanusLauncher.Running janus = launcher.start(writer.script(new InetSocketAddress("127.0.0.1", 4000), secret));
+            JanusLauncher.Running janus =
+                    launcher.start(writer.script(new InetSocketAddress("127.0.0.1", 4000), secret));
             output = new String(janus.output().readAllBytes(), StandardCharsets.UTF_8);
             assertEquals("exit status 0", janus.awaitExit(), output);
         }
         assertTrue(output.startsWith("core=0 environment=0 user="), output);
         assertEquals(launcher.warning() == null, output.contains("user=65534."), output);
         assertTrue(output.contains("api_secret = \"new\"") && output.endsWith("libjanus_videoroom.so\n"), output);
-        assertEquals(
-                "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(prefix.resolve("data"))));
+        assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(prefix.resolve("data"))));
     }
 
     @Test
@@ -120,7 +121,8 @@ final class JanusProcessTest {
             }
         };
         EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-        try (JanusSupervisor supervisor = new JanusSupervisor(writer("exit 1"), new ChildJanusLauncher(prefix.resolve("data")), group.next(), listener)) {
+        try (JanusSupervisor supervisor = new JanusSupervisor(
+                writer("exit 1"), new ChildJanusLauncher(prefix.resolve("data")), group.next(), listener)) {
             supervisor.start();
             assertTrue(failures.await(1, TimeUnit.MINUTES));
         } finally {
