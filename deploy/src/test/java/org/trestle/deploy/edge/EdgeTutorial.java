@@ -36,7 +36,8 @@ final class EdgeTutorial {
         String markdown = site.network
                 .substitute(Files.readString(PAGE))
                 .replace("example.com", DmzSite.DOMAIN)
-                .replace("./join.", site.directory.resolve("join.").toString());
+                .replace("./join.", site.directory.resolve("join.").toString())
+                .replace("./ca.crt", site.directory.resolve("root.crt").toString());
         EdgeTutorial tutorial = new EdgeTutorial(site);
         for (TutorialPage.Step step : TutorialPage.steps(markdown)) {
             tutorial.follow(step);
@@ -77,7 +78,10 @@ final class EdgeTutorial {
             }
             return "";
         }
-        if (command.equals("systemctl enable --now trestle-bridge")) {
+        if (command.equals("systemctl enable trestle-bridge")) {
+            return "";
+        }
+        if (command.equals("systemctl restart trestle-bridge")) {
             site.installBridge(host);
             return "";
         }
@@ -92,7 +96,7 @@ final class EdgeTutorial {
                 : site.console(host, command);
     }
 
-    /** Creates the key and the certificate chain that the tutorial lists as a prerequisite. */
+    /** Creates the files that the tutorial lists as a prerequisite, with a private root. */
     private static void createCertificate(Path directory) {
         DmzNetwork.execute(
                 "sh",
@@ -101,10 +105,8 @@ final class EdgeTutorial {
                 cd "$0"
                 new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90'
                 $new -subj '/CN=Test CA' -keyout root.key -out root.crt
-                $new -subj '/CN=Test intermediate CA' -keyout ca.key -CA root.crt -CAkey root.key -out ca.crt
-                $new -subj "/CN=$1" -keyout join.key -CA ca.crt -CAkey ca.key -out join.crt \\
+                $new -subj "/CN=$1" -keyout join.key -CA root.crt -CAkey root.key -out join.crt \\
                   -addext "subjectAltName=DNS:$1,DNS:$2,DNS:$3" -addext basicConstraints=CA:FALSE -addext extendedKeyUsage=serverAuth
-                cat ca.crt root.crt >>join.crt
                 """,
                 directory.toString(),
                 DmzSite.PUBLIC_NAME,

@@ -1,11 +1,14 @@
 package org.trestle.node.spaces;
 
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
@@ -166,8 +169,26 @@ public final class BridgeSetupCommands implements Subsystem {
                     "install it on the bridge's host as /var/lib/trestle/bridge.conf, readable only by the user trestle");
         }
         Path path = parts.data().resolve(FILE_NAME);
+        String earlier = configuredDomain(path);
         DurableFiles.write(path, text);
-        return Confirmation.of(written + path, "start the bridge with: systemctl enable --now trestle-bridge");
+        if (earlier != null && earlier.endsWith("." + domain) && !earlier.equals(bridge.name() + "." + domain)) {
+            request.progress("this host's bridge was named " + earlier + "; after the restart, remove that name with "
+                    + "\"xmpp callbridge del " + earlier.substring(0, earlier.indexOf('.')) + "\"");
+        }
+        return Confirmation.of(
+                written + path,
+                earlier == null
+                        ? "start the bridge with: systemctl enable --now trestle-bridge"
+                        : "a running bridge keeps its old configuration until: systemctl restart trestle-bridge");
+    }
+
+    /** Returns the domain in an existing configuration of the bridge, or null if there is no usable one. */
+    private static @Nullable String configuredDomain(Path path) {
+        try {
+            return ConfigFactory.parseFile(path.toFile()).getString("trestle.bridge.domain");
+        } catch (ConfigException missing) {
+            return null;
+        }
     }
 
     /**
