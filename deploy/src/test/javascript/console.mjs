@@ -364,7 +364,7 @@ async function visit(user, path) {
 
 async function readOnlyAccount() {
   const auditor = await logIn(setup, "auditor");
-  const harmless = /^(First|Previous|Next|Last|Refresh|Copy|Test|Test the relays|Participants)$/;
+  const harmless = /^(First|Previous|Next|Last|Refresh|Copy|Test|Test the relays|Participants|Quality)$/;
   for (const path of PATHS) {
     await visit(auditor, path);
     await auditor.text("Read-only account");

@@ -61,6 +61,19 @@ async function visit() {
   await page.locator(".steps .done").filter({ hasText: "Add users" }).waitFor();
   await page.locator(".steps .next").getByRole("link", { name: "Add a call bridge" }).waitFor();
   await picture("dashboard");
+  // What the real doctor finds depends on this machine's resolvers, so each of its results is supplied here.
+  const blocked = { layer: "network", stops: ["media"], words: "UDP port 3478 does not answer", cure: "allow it in the firewall", result: "failed" };
+  const untested = { question: "media", result: "notVerified", because: { ...blocked, stops: [], result: "notVerified" } };
+  for (const [json, headline, detail] of [
+    [{ result: "failed", findings: [blocked], answers: [] }, "Problems to fix", blocked.words],
+    [{ result: "notVerified", findings: [], answers: [untested] }, "This node runs standalone", "The doctor has not verified: relaying media"]]) {
+    await page.route("**/xmpp/doctor", (route) => route.fulfill({ json }));
+    await page.reload();
+    await title(headline);
+    await page.getByText(detail).waitFor();
+    await picture(`dashboard-${json.result}`);
+    await page.unroute("**/xmpp/doctor");
+  }
   done("dashboard");
 
   await page.getByRole("link", { name: "Doctor" }).click();

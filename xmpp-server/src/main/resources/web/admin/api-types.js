@@ -69,6 +69,7 @@
  * @property {Refusal[]} refusals
  * @property {LogLine[]} log
  * @property {string} domain
+ * @property {import('./doctor.js').Report | null} [doctor] absent until the doctor has run, and null if it could not run
  * @property {number} silentSince when the node stopped responding, or 0
  */
 

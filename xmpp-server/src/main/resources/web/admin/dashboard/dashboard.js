@@ -20,6 +20,9 @@ const POLL_MILLIS = 1500;
 /** The other data is fetched once per this many status polls. */
 const DETAIL_INTERVAL = 2;
 
+/** The doctor tests the network, so it runs rarely. */
+const DOCTOR_PAUSE_MILLIS = 20_000;
+
 /**
  * Shows the dashboard until `signal` is aborted.
  * @param {HTMLElement} page
@@ -31,10 +34,12 @@ export async function showDashboard(page, signal, showLocation) {
   /** @type {DashboardData | null} */
   let data = null;
   const elements = build(page, activityCharts(signal, () => data?.terms.map((term) => term.from) ?? []), edgesCard(signal));
+  /** @type {DashboardData['doctor']} */
+  let doctor;
   const draw = () => {
     if (data && !signal.aborted) {
       showLocation(ownName(data), data.domain);
-      show(elements, data);
+      show(elements, {...data, doctor});
     }
   };
   const redraw = new ResizeObserver(draw);
@@ -42,6 +47,13 @@ export async function showDashboard(page, signal, showLocation) {
   signal.addEventListener('abort', () => redraw.disconnect());
   /** Whether a cluster-wide query is in flight. It can take seconds, so the status poll does not wait for it. */
   let inFlight = false;
+  let doctorDue = 0;
+  async function runDoctor() {
+    doctorDue = Infinity;
+    doctor = await query('xmpp doctor').catch(() => null);
+    doctorDue = Date.now() + (doctor ? DOCTOR_PAUSE_MILLIS : POLL_MILLIS);
+    draw();
+  }
   for (let poll = 0; !signal.aborted; poll++) {
     if (!document.hidden) {
       try {
@@ -55,6 +67,7 @@ export async function showDashboard(page, signal, showLocation) {
         else if (!data) showUnavailable(elements.headline, /** @type {Error} */ (error));
       }
       draw();
+      if (data && !data.silentSince && isServing(data) && Date.now() >= doctorDue) runDoctor();
       if (data && !data.silentSince && !inFlight && poll % DETAIL_INTERVAL === 0) {
         inFlight = true;
         fetchDetails(data).then((values) => {

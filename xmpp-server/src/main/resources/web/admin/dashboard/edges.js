@@ -12,6 +12,8 @@ import {query} from '../api.js';
  * @property {number} clients
  * @property {{node: string, up: boolean, lastError?: string}[]} tunnels
  * @property {string} [publicAddress]
+ * @property {string} [turnName]
+ * @property {{https: number, turn: number, turnTls: number, firstRelay: number, lastRelay: number}} [ports] 0 for a port that is not open
  * @property {{running: boolean, allocations: number}} [relay] absent until the edge has reported
  *
  * @typedef {{edges: Edge[], published: {name: string, selfSigned: boolean, expires: string | null}[], unresponsiveNodes: string[]}} EdgeStatus

@@ -1,5 +1,5 @@
 // Computes the dashboard's headline: the state of the cluster and, if something is wrong, what to do. The status says nothing about
-// DNS or firewalls, so the headline never claims that users can log in or call; the doctor verifies that.
+// DNS or firewalls, so the cluster is called healthy only after the doctor has found no outage.
 import {qualifyCommands} from '../../shared/components.js';
 import {hasText, formatMillis, formatList, formatTime, formatNumber, t, formatSeconds} from '../../shared/i18n.js';
 
@@ -112,6 +112,14 @@ function absentBridges({load}) {
 }
 
 /**
+ * Returns the root cause of an outage that the doctor has found.
+ * @param {DashboardData} seen
+ * @returns {Problem[]}
+ */
+const outage = ({doctor}) => (doctor?.findings ?? []).filter((finding) => finding.stops.length).slice(0, 1).map(({words, cure}) =>
+  ({sign: 'stop', title: t('doctor.stop'), cause: words, remedy: qualifyCommands(cure.split('\n')[0]), english: true, link: {href: '#/doctor', label: t('doctor')}}));
+
+/**
  * @param {DashboardData} data
  * @returns {Verdict}
  */
@@ -137,6 +145,8 @@ export function computeVerdict(data) {
     return {sign: 'care', title: t('lost', {nodes: names}),
       lead: t(status.quorum.mayLose > 0 ? 'lost.lead' : 'lost.lead.last', now), problems, caption: t('caption.lost', up)};
   }
+  // The doctor also finds that a new node is not set up, which the setup steps explain better.
+  if (data.domain && (data.load?.users || data.load?.callbridges.length)) problems.push(...outage(data));
   if (problems.length) {
     return {sign: 'care', title: t('problems', {count: problems.length}), lead: t('problems.lead'), problems, caption: t('caption.healthy', up)};
   }
@@ -146,11 +156,17 @@ export function computeVerdict(data) {
   if (!data.domain || !data.load.users) {
     return {sign: 'rest', title: t('setup'), lead: t('setup.lead'), problems, caption: status.peers.length === 1 ? t('caption.standalone') : t('caption.healthy', up)};
   }
+  if (!data.doctor) {
+    return {sign: 'rest', title: t('unverified'), lead: t(data.doctor === null ? 'doctor.unavailable' : 'doctor.running'), problems,
+      caption: status.peers.length === 1 ? t('caption.standalone') : t('caption.healthy', up)};
+  }
+  const unverified = data.doctor.answers.filter((answer) => answer.result === 'notVerified' && answer.because).map((answer) => t(`purpose.${answer.question}`));
+  const doctor = unverified.length ? t('healthy.unverified', {what: formatList(unverified)}) : t('healthy.doctor');
   if (status.peers.length === 1) {
-    return {sign: 'well', title: t('standalone'), lead: `${t('standalone.lead')} ${t('healthy.doctor')}`, problems, caption: t('caption.standalone')};
+    return {sign: 'well', title: t('standalone'), lead: `${t('standalone.lead')} ${doctor}`, problems, caption: t('caption.standalone')};
   }
   const tolerance = t(['healthy.lead.none', 'healthy.lead.one'][status.quorum.mayLose] ?? 'healthy.lead', {count: status.quorum.mayLose});
-  return {sign: 'well', title: t('healthy'), lead: `${tolerance} ${t('healthy.doctor')}`, problems, caption: t('caption.healthy', up)};
+  return {sign: 'well', title: t('healthy'), lead: `${tolerance} ${doctor}`, problems, caption: t('caption.healthy', up)};
 }
 
 /**

@@ -1,4 +1,4 @@
-// The page for the TURN relays of all nodes, and the controls for the relay of this node.
+// The page for the TURN relays of all nodes and edges, and the controls for the relay of this node.
 import {el} from '../../shared/dom.js';
 import {emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatBytes, formatNumber, t} from '../../shared/i18n.js';
@@ -22,6 +22,8 @@ import {recordTable} from './ui/table.js';
  * @property {string} load such as `3 %`
  * @property {string} status
  * @property {import('../api-types.js').NodeLoad} [usage] absent if the node did not respond
+ *
+ * @typedef {import('../dashboard/edges.js').Edge} Edge
  */
 
 const POLL_MILLIS = 5000;
@@ -32,9 +34,11 @@ export function show(view) {
   const relays = loader({signal, pollMillis: POLL_MILLIS, load: loadRelays, render: (rows) => [rows.length ? relayTable(rows) : emptyState(t('relays.none'), el('span', {}, t('relays.none.why')))]});
   /** @type {ReturnType<typeof loader>} */
   const own = loader({signal, pollMillis: POLL_MILLIS, load: () => query('turn'), render: (relay) => ownRelay(relay, () => Promise.all([relays.refresh(), own.refresh()]))});
+  const edges = loader({signal, pollMillis: POLL_MILLIS, load: loadEdges, render: (rows) => [rows.length > 0 && card(t('relays.edges'), edgeTable(rows))]});
+  edges.element.classList.add('optional');
   showPage(view, {title: t('nav.relays'), lead: t('relays.lead'),
     actions: [button(t('relays.test'), test), el('a', {class: 'button', href: '/relay-check'}, t('check-network'))]},
-  card('', relays.element), card(t('relay.own'), own.element), refusalsCard(t('relays.refused'), 'turn refusals', signal));
+  card('', relays.element), edges.element, card(t('relay.own'), own.element), refusalsCard(t('relays.refused'), 'turn refusals', signal));
 }
 
 /** @returns {Promise<Relay[]>} */
@@ -55,6 +59,28 @@ const relayTable = (rows) => recordTable({label: t('nav.relays'), columns: [
   {name: t('relay.load'), cell: loadMeter},
   {name: t('relay.allocations'), number: true, cell: ({usage}) => usage && formatNumber((usage.relaysUdp ?? 0) + (usage.relaysTcp ?? 0) + (usage.relaysTls ?? 0))},
   {name: t('relayed'), number: true, cell: ({usage}) => usage && formatBytes(usage.bytesRelayed ?? 0)}]}, rows);
+
+/** Returns the edges without their timers and counters, which would redraw the table at every poll. */
+const loadEdges = async () => /** @type {Edge[]} */ ((await query('edge status')).edges).map(({name, draining, publicAddress, turnName, ports, relay}) =>
+  ({name, draining, publicAddress, turnName, ports, relay: relay && {running: relay.running, allocations: relay.allocations}}));
+
+/** @param {Awaited<ReturnType<typeof loadEdges>>} rows */
+const edgeTable = (rows) => recordTable({label: t('relays.edges'), columns: [
+  {name: t('name'), cell: (edge) => edge.name},
+  {name: t('state'), cell: edgeState},
+  {name: t('address'), cell: ({publicAddress, turnName}) =>
+    el('div', {}, publicAddress && identifier(publicAddress), turnName && el('div', {class: 'detail'}, identifier(turnName)))},
+  {name: t('relay.ports'), cell: ({ports: open, turnName}) => open && identifier([`UDP/TCP ${open.turn}`, open.https && `TCP ${open.https}`,
+    turnName && (open.https || open.turnTls) && `TLS ${open.https || open.turnTls}`].filter(Boolean).join(' · '))},
+  {name: t('relay.range'), cell: ({ports: open}) => open && identifier(`${open.firstRelay}-${open.lastRelay}`)},
+  {name: t('relay.allocations'), number: true, cell: ({relay}) => relay && formatNumber(relay.allocations)}]}, rows);
+
+/** @param {Pick<Edge, 'relay' | 'draining'>} edge */
+function edgeState({relay, draining}) {
+  if (!relay) return statusBadge('stop', t('relay.edge.unreachable'));
+  if (!relay.running) return statusBadge('stop', t('edge.relay.stopped'));
+  return draining ? statusBadge('care', t('role.draining')) : statusBadge('well', t('relay.running'));
+}
 
 /** @param {Relay} relay */
 function state({status}) {

@@ -1,8 +1,9 @@
-// The page for spaces and their live calls.
+// The page for spaces and their live and recent calls.
 import {el} from '../../shared/dom.js';
 import {commandLine, copyableText, emptyState} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
 import {execute, query} from '../api.js';
+import {recentCalls} from './call-quality.js';
 import {liveCalls} from './calls.js';
 import {confirmAndRun, detailsDialog, formDialog} from './ui/dialogs.js';
 import {checkbox, textField} from './ui/fields.js';
@@ -58,7 +59,7 @@ export function show(view) {
   }
 
   showPage(view, {title: t('nav.spaces'), lead: t('spaces.lead'), actions: forAdmins(button(t('space.add'), () => add().then(list.refresh), 'main'))},
-    bridges.element, card(t('calls'), calls.element), card(t('spaces.all'), list.element));
+    bridges.element, card(t('calls'), calls.element), card(t('spaces.all'), list.element), card(t('calls.recent'), recentCalls(signal).element));
 }
 
 /** @param {Space} space */

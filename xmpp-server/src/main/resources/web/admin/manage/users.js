@@ -17,8 +17,9 @@ export function show(view) {
     signal: view.signal, params: view.params, pollMillis: 10_000,
     filters: [{name: 'search', label: t('users.search')},
       {name: 'only', label: t('users.filter'),
-        options: [['', t('users.all')], ['admin', t('users.admins')], ['disabled', t('users.disabled')], ['guest', t('guests')]]}],
-    load: async ({filters, offset, limit}) => pageOf(await query('xmpp user list', {...filters, offset, limit}), 'users'),
+        options: [['', t('nav.users')], ['admin', t('users.admins')], ['disabled', t('users.disabled')], ['guest', t('guests')], ['all', t('users.all')]]}],
+    // Every admission of a guest creates an account, so guests are listed only on request.
+    load: async ({filters, offset, limit}) => pageOf(await query('xmpp user list', {only: 'permanent', ...filters, offset, limit}), 'users'),
     table: {label: t('nav.users'), actions, columns: [
       {name: t('address'), cell: (user) => identifier(user.jid)},
       {name: t('role'), cell: role},

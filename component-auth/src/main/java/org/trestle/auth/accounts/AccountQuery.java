@@ -20,7 +20,9 @@ public record AccountQuery(String search, Kind kind, int offset, int limit) {
         ALL,
         ADMIN,
         DISABLED,
-        GUEST
+        GUEST,
+        /** The accounts that are not guests. */
+        PERMANENT
     }
 
     /** The result of a query. {@code total} counts the matches on all pages. */
@@ -47,7 +49,7 @@ public record AccountQuery(String search, Kind kind, int offset, int limit) {
         int total = 0;
         while (rows.hasNext()) {
             Row row = rows.next();
-            if (row.key().contains(search) && hasKind(row)) {
+            if (row.key().contains(search) && hasKind(tables, row)) {
                 Row account = byStatus ? tables.get(ReplicatedAccountStore.TABLE, row.key()) : row;
                 if (account != null && total++ >= offset && page.size() < limit) {
                     page.add(account(tables, account));
@@ -57,12 +59,14 @@ public record AccountQuery(String search, Kind kind, int offset, int limit) {
         return new Page(page, offset, total);
     }
 
-    private boolean hasKind(Row row) {
+    private boolean hasKind(Tables tables, Row row) {
         return switch (kind) {
             case ALL -> true;
             case ADMIN -> AccountRow.decode(row).admin();
             case DISABLED -> AccountStatus.decode(row).isDisabledOrSuspended();
             case GUEST -> AccountStatus.decode(row).expiry() != null;
+            case PERMANENT ->
+                AccountStatus.decode(tables.get(AccountStatus.TABLE, row.key())).expiry() == null;
         };
     }
 

@@ -56,7 +56,7 @@ public final class UserSearchCommands {
         return List.of(CommandDefinition.readOnly(
                 "xmpp user list",
                 "[--search TEXT] [--only KIND] [--limit COUNT] [--offset COUNT]",
-                "lists the users; --search: a part of the JID; --only: admin, disabled or guest",
+                "lists the users; --search: a part of the JID; --only: admin, disabled, guest or permanent",
                 LISTING,
                 UserSearchCommands::list));
     }
