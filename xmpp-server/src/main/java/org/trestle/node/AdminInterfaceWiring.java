@@ -57,6 +57,7 @@ import org.trestle.node.web.WebServerSubsystem;
 import org.trestle.node.web.WebService;
 import org.trestle.node.web.join.BrowserFailoverHosts;
 import org.trestle.node.web.join.CallLocator;
+import org.trestle.node.web.join.JoinPageSettings;
 import org.trestle.node.web.join.JoinRoute;
 import org.trestle.node.web.login.AdminAccounts;
 import org.trestle.node.web.login.AdminAuthenticator;
@@ -308,6 +309,12 @@ final class AdminInterfaceWiring {
                                 cluster::status,
                                 new CallLocator.LocalBridges(services.service::callBridges, services.service::sendIq)),
                         new CallAdmission(cluster, access.callBridges, timers::now, runtime.random),
+                        new JoinPageSettings(
+                                cluster.tables(),
+                                () -> services.edges.joinOrigin(
+                                        config.node().publicName() == null
+                                                ? null
+                                                : GuestJoinLinkBuilder.originOf(config))),
                         this::primaryDomain,
                         access.accounts,
                         otherNodes,

@@ -24,6 +24,7 @@ import org.trestle.node.ldap.LdapService;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.xmpp.LoginMechanisms;
+import org.trestle.xmpp.feature.calls.live.RevokedGuestCleaner;
 import org.trestle.xmpp.feature.jitsi.token.TokenMechanisms;
 import org.trestle.xmpp.feature.pubsub.AccountPepDataAccess;
 import org.trestle.xmpp.server.TombstoneCleanupTask;
@@ -62,6 +63,9 @@ final class NodeAuthentication {
                 ServedDomains.only(() -> served(settings, config)),
                 cleanup.names(),
                 cluster::level);
+        started.add(
+                "cleanup of revoked guests",
+                new RevokedGuestCleaner(cluster, accounts, timers, cleaner, runtime.metrics));
         operators = new OperatorAccountStore(cluster.tables(), derivation);
         AccountPepDataAccess content = new AccountPepDataAccess(cluster, runtime.store, timers, cleaner);
         ldap = new LdapService(cluster, accounts, content::mergeVCard, timers, runtime.metrics);

@@ -58,6 +58,7 @@ import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.socks.SocksCommands;
 import org.trestle.node.spaces.BridgeSetupCommands;
+import org.trestle.node.spaces.JoinPageCommands;
 import org.trestle.node.spaces.LiveCallCommands;
 import org.trestle.node.spaces.MeetingSpaceCommands;
 import org.trestle.node.ssh.SshCommands;
@@ -167,6 +168,7 @@ final class NodeSubsystems {
                         dependencies.turn(),
                         dependencies.random()),
                 new MeetingSpaceCommands(dependencies.spaces().services()),
+                new JoinPageCommands(dependencies.spaces().services()),
                 new LiveCallCommands(dependencies.spaces().services()),
                 new CallQualityCommands(dependencies.spaces().services()),
                 new BridgeSetupCommands(dependencies.spaces()),
@@ -236,6 +238,7 @@ final class NodeSubsystems {
         all.addAll(LdapCommands.definitions());
         all.addAll(JitsiCommands.definitions());
         all.addAll(MeetingSpaceCommands.definitions());
+        all.addAll(JoinPageCommands.definitions());
         all.addAll(LiveCallCommands.definitions());
         all.addAll(CallQualityCommands.definitions());
         all.addAll(BridgeSetupCommands.definitions());

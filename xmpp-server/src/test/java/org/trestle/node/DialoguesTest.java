@@ -210,6 +210,11 @@ final class DialoguesTest {
             }
             case "locked keys in the file area" -> copyKeys(data, "pkcs8.key", "traditional.key");
             case "a certificate and locked keys in the file area" -> copyKeys(data, "inspected.crt", "pkcs8.key");
+            case "every node supports waiting rooms" -> node.level = Cluster.LEVEL_VERIFIED_DATA;
+            case "a picture logo.webp" ->
+                Files.write(
+                        data.resolve("logo.webp"),
+                        Base64.getDecoder().decode("UklGRhoAAABXRUJQVlA4TA0AAAAvAAAAEAcQERGIiP4HAA=="));
             case "a file users.csv" ->
                 Files.writeString(data.resolve("users.csv"), "bob@example.com,secret\ncarol@example.com,secret\n");
             case "an export old.xml, and a truncated copy cut.xml" -> {

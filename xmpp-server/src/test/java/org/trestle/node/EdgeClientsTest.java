@@ -102,9 +102,12 @@ final class EdgeClientsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
+                "/",
                 "/join",
                 "/join/1234",
                 "/guest/join.js",
+                "/spaces",
+                "/spaces/main.js",
                 "/shared/base.css",
                 "/.well-known/host-meta",
                 "/xmpp-websocket"
@@ -119,7 +122,6 @@ final class EdgeClientsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "/",
                 "/metrics",
                 "/health/ready",
                 "/commands.json",
@@ -219,6 +221,12 @@ final class EdgeClientsTest {
         node.run("probe report "
                 + new OutsideReport("198.51.100.7", Instant.now().plusSeconds(60), Duration.ZERO, List.of(check))
                         .encode());
+    }
+
+    @Test
+    void thePublicNameShowsTheJoinFormAndNamesItselfForInvitations() throws Exception {
+        assertContains("/guest/join.js", get("/", ADMINISTRATOR));
+        assertContains("\"origin\":\"https://" + PUBLISHED + ":" + TestEdge.HTTPS + "\"", get("/api/join/policy", ""));
     }
 
     @Test

@@ -88,6 +88,9 @@ public final class TableCatalog {
             Map.entry("spaces", CONFIGURATION),
             Map.entry("space-addresses", CONFIGURATION),
             Map.entry("guest-policy", CONFIGURATION),
+            Map.entry("join-page-images", CONFIGURATION),
+            Map.entry("of-account.guest-admission", LIVE_STATE),
+            Map.entry("of-account.newest-space", LIVE_STATE),
             Map.entry("space-hosts", LIVE_STATE),
             Map.entry("calls", LIVE_STATE),
 

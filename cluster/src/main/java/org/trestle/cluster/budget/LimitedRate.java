@@ -32,6 +32,47 @@ public enum LimitedRate {
             RateLimit.oneEvery(Duration.ofSeconds(3), 20),
             "Call quality reports per account",
             "The report is refused."),
+    JOIN_REQUESTS(
+            RateLimit.oneEvery(Duration.ofSeconds(10), 200),
+            "Requests per network to each of the join API's endpoints for joining, lookups and failure reports",
+            "Status 429."),
+    WRONG_CALL_CREDENTIALS(
+            RateLimit.oneEvery(Duration.ofSeconds(30), 20),
+            "Wrong call IDs, passcodes and link secrets per network, or per signed-in account. All networks behind one edge together may have 100 times as many.",
+            "Status 429, or `policy-violation`."),
+    WRONG_PASSCODES(
+            RateLimit.oneEvery(Duration.ofSeconds(30), 50),
+            "Wrong passcodes per call ID, from all guests together. Signed-in users have the same allowance again.",
+            "No passcode is checked. The join link and the owner's sign-in still work."),
+    GUESTS_PER_EDGE(RateLimit.oneEvery(Duration.ofMillis(100), 2000), "New guest accounts per edge", "Status 429."),
+    TICKET_REQUESTS(
+            RateLimit.oneEvery(Duration.ofMillis(250), 100),
+            "Requests for call tickets per account",
+            "`policy-violation`."),
+    OWN_SPACE_REQUESTS(
+            RateLimit.oneEvery(Duration.ofSeconds(1), 60),
+            "Requests per account to list or change its spaces",
+            "`policy-violation`."),
+    BRIDGE_STANZAS(
+            RateLimit.oneEvery(Duration.ofMillis(20), 1000),
+            "Stanzas to a call bridge per account. An IQ to another participant counts once more for each KiB.",
+            "The stanza is dropped."),
+    BRIDGE_INVALID_REQUESTS(
+            RateLimit.oneEvery(Duration.ofSeconds(6), 10),
+            "Invalid tickets, names, session descriptions and moderation requests per account at a call bridge",
+            "All requests of the account except pings get `policy-violation`."),
+    CALL_BROADCASTS(
+            RateLimit.oneEvery(Duration.ofMillis(500), 40),
+            "Presence, chat, moderation and invitation requests per account at a call bridge",
+            "`policy-violation`."),
+    CALL_CHAT_BYTES(
+            new RateLimit(2 << 20, Duration.ofSeconds(16)),
+            "Bytes of chat that a call bridge sends for one space, counting every copy",
+            "`policy-violation`."),
+    CALL_OUTPUT_IN_BACKLOG(
+            new RateLimit(32 << 10, Duration.ofSeconds(1)),
+            "Bytes of chat, presence and forwarded IQs per space, while more than 2 MiB of the call bridge's output is unacknowledged",
+            "`policy-violation`."),
 
     // The store and federation.
     STORE_READ_BYTES(

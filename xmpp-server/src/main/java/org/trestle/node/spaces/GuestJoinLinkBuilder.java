@@ -5,7 +5,6 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
 import org.trestle.xmpp.feature.calls.space.MeetingSpace;
-import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
 
 /**
  * Builds the links with which guests join spaces. Thread-safe.
@@ -28,13 +27,17 @@ public record GuestJoinLinkBuilder(GuestPolicyStore policy, Supplier<@Nullable S
 
     /** Returns the address of the page on which guests type a call ID. It is only a path if no origin is known. */
     public String page() {
-        String url = policy.get().url();
-        String origin = url != null ? url : defaultOrigin.get();
-        return (origin == null ? "" : origin) + "/join";
+        return currentOrigin() + "/join";
     }
 
     /** Returns the link that admits a guest without the passcode. It contains the space's secret. */
     public String link(MeetingSpace space) {
-        return page() + "/" + space.joinId() + "?secret=" + space.get(MeetingSpaceField.SECRET);
+        return currentOrigin() + space.linkPath();
+    }
+
+    private String currentOrigin() {
+        String url = policy.get().url();
+        String origin = url != null ? url : defaultOrigin.get();
+        return origin == null ? "" : origin;
     }
 }

@@ -11,6 +11,7 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.calls.live.LiveCallStore;
 import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
 import org.trestle.xmpp.feature.calls.space.MeetingSpace;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceException;
 import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
 import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore;
 
@@ -39,6 +40,15 @@ public record MeetingSpaceAndCallStores(
                 policy,
                 new GuestJoinLinkBuilder(policy, defaultOrigin),
                 clock);
+    }
+
+    /** Refuses a setting that a node of an earlier release would ignore. */
+    void requireUpgradedCluster(String setting) throws ConsoleException {
+        try {
+            MeetingSpaceStore.requireUpgradedCluster(cluster.level(), setting);
+        } catch (MeetingSpaceException refused) {
+            throw new ConsoleException(refused.category(), String.valueOf(refused.getMessage()));
+        }
     }
 
     /** Returns the one space that an operator's argument identifies by its ID, call ID, URI or name. */

@@ -22,6 +22,7 @@ import org.trestle.node.console.Usage;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
 import org.trestle.xmpp.feature.calls.space.GuestPolicy;
+import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
 import org.trestle.xmpp.feature.calls.space.MeetingSpace;
 import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
 import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore.Generate;
@@ -29,7 +30,7 @@ import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore.Generate;
 /** The {@code space} commands, which manage spaces and the guest policy. */
 public final class MeetingSpaceCommands implements Subsystem {
     private static final String FIELD_OPTIONS =
-            "[--call-id ID] [--passcode PASSWORD] [--owner JID] [--uri URI] [--secondary-uri URI] [--guests SWITCH]";
+            "[--call-id ID] [--passcode PASSWORD] [--owner JID] [--uri URI] [--secondary-uri URI] [--guests SWITCH] [--waiting-room SWITCH]";
     private static final String NEW_LINK = "--new-link";
     private static final int MAX_DERIVED_URI_CHARS = 64;
     private static final Map<String, MeetingSpaceField> TEXT_OPTIONS = Map.of(
@@ -58,7 +59,7 @@ public final class MeetingSpaceCommands implements Subsystem {
 
     private record SpacePage(List<SpaceView> spaces, int offset, int total, boolean filtered) {}
 
-    private record PolicyView(GuestPolicy policy, String page) {}
+    private record PolicyView(GuestPolicy policy, String page, int spacesPerUser) {}
 
     private static final OutputFields<SpaceView> FIELDS = OutputFields.<SpaceView>of()
             .with("Space", "name", OutputSchema.TEXT, view -> view.space().displayName())
@@ -82,6 +83,11 @@ public final class MeetingSpaceCommands implements Subsystem {
                     "guests",
                     OutputSchema.FLAG,
                     view -> view.space().admitsNonMembers())
+            .with(
+                    "Waiting room",
+                    "waitingRoom",
+                    OutputSchema.FLAG,
+                    view -> view.space().hasWaitingRoom())
             .optional("Participants", "participants", OutputSchema.NUMBER, view -> participants(view.call()))
             .optional("secret", OutputSchema.TEXT, view -> view.secret(MeetingSpaceField.SECRET))
             .optional("Join link", "link", OutputSchema.TEXT, SpaceView::link);
@@ -109,7 +115,8 @@ public final class MeetingSpaceCommands implements Subsystem {
                     "Sign-in offered",
                     "signIn",
                     OutputSchema.FLAG,
-                    view -> view.policy().showSignIn());
+                    view -> view.policy().showSignIn())
+            .with("Spaces per user", "spacesPerUser", OutputSchema.NUMBER, PolicyView::spacesPerUser);
 
     private final MeetingSpaceAndCallStores services;
 
@@ -150,7 +157,7 @@ public final class MeetingSpaceCommands implements Subsystem {
                 CommandDefinition.change(
                         "space set",
                         "<space> [--name NAME] " + FIELD_OPTIONS + " [--new-link]",
-                        "changes a space; the value none unsets a field, and --new-link invalidates the join link",
+                        "changes a space; the value none unsets a field, and --new-link ends the join link and its admissions",
                         FIELDS,
                         MeetingSpaceCommands::set),
                 CommandDefinition.change(
@@ -159,8 +166,8 @@ public final class MeetingSpaceCommands implements Subsystem {
                         "space policy", "", "shows how guests may join spaces", POLICY, MeetingSpaceCommands::policy),
                 CommandDefinition.change(
                         "space policy set",
-                        "[--url URL] [--call-ids SWITCH] [--links SWITCH] [--sign-in SWITCH]",
-                        "sets the address in join links, and turns each way of joining on or off",
+                        "[--url URL] [--call-ids SWITCH] [--links SWITCH] [--sign-in SWITCH] [--spaces-per-user COUNT]",
+                        "sets the address in join links, the ways of joining, and how many spaces a user may create",
                         POLICY,
                         MeetingSpaceCommands::setPolicy));
     }
@@ -182,6 +189,11 @@ public final class MeetingSpaceCommands implements Subsystem {
                 Await.appliedEverywhere(services.cluster(), services.spaces().add(values, generate));
         if (!request.batch() && services.calls().hosts().available().isEmpty()) {
             request.progress("no call bridge is connected, so nobody can join yet; see \"trestle bridge status\"");
+        }
+        if (!request.batch() && space.get(MeetingSpaceField.OWNER_JID) == null) {
+            request.progress(
+                    "the space has no owner, so nobody can moderate its calls; name one with \"trestle space set "
+                            + space.joinId() + " --owner JID\"");
         }
         return view(space, true);
     }
@@ -258,7 +270,10 @@ public final class MeetingSpaceCommands implements Subsystem {
 
     private PolicyView policy(ConsoleRequest request) {
         ReadBarrier.await(services.cluster(), request);
-        return new PolicyView(services.policy().get(), services.links().page());
+        return new PolicyView(
+                services.policy().get(),
+                services.links().page(),
+                services.policy().spacesPerUser());
     }
 
     private PolicyView setPolicy(ConsoleRequest request) throws ConsoleException {
@@ -277,15 +292,28 @@ public final class MeetingSpaceCommands implements Subsystem {
         if (request.has("--sign-in")) {
             changes.put(GuestPolicy.SHOW_SIGN_IN, String.valueOf(isOn(request, "--sign-in")));
         }
-        if (changes.isEmpty()) {
+        Integer quota = spacesPerUser(request);
+        if (changes.isEmpty() && quota == null) {
             throw new ConsoleException("no option says what to change; \"space policy set --help\" lists them");
         }
         GuestPolicy policy =
-                Await.appliedEverywhere(services.cluster(), services.policy().change(changes));
-        return new PolicyView(policy, services.links().page());
+                Await.appliedEverywhere(services.cluster(), services.policy().change(changes, quota));
+        return new PolicyView(policy, services.links().page(), services.policy().spacesPerUser());
     }
 
-    private static Map<MeetingSpaceField, String> values(ConsoleRequest request) throws ConsoleException {
+    private static @Nullable Integer spacesPerUser(ConsoleRequest request) throws ConsoleException {
+        String count = request.option("--spaces-per-user");
+        if (count == null) {
+            return null;
+        }
+        if (!count.matches("[0-9]{1,3}") || Integer.parseInt(count) > GuestPolicyStore.MAX_SPACES_PER_USER) {
+            throw new ConsoleException("--spaces-per-user must be a number from 0 to "
+                    + GuestPolicyStore.MAX_SPACES_PER_USER + "; nothing was changed");
+        }
+        return Integer.valueOf(count);
+    }
+
+    private Map<MeetingSpaceField, String> values(ConsoleRequest request) throws ConsoleException {
         Map<MeetingSpaceField, String> values = new EnumMap<>(MeetingSpaceField.class);
         TEXT_OPTIONS.forEach((option, field) -> {
             String value = request.option(option);
@@ -295,6 +323,13 @@ public final class MeetingSpaceCommands implements Subsystem {
         });
         if (request.has("--guests")) {
             values.put(MeetingSpaceField.NON_MEMBER_ACCESS, String.valueOf(isOn(request, "--guests")));
+        }
+        if (request.has("--waiting-room")) {
+            boolean on = isOn(request, "--waiting-room");
+            if (on) {
+                services.requireUpgradedCluster("a waiting room");
+            }
+            values.put(MeetingSpaceField.WAITING_ROOM, on ? "true" : "");
         }
         return values;
     }

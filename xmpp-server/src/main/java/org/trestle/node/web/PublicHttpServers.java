@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.SniKeyManager;
 import org.trestle.net.http.HttpLimits;
@@ -57,18 +56,19 @@ public final class PublicHttpServers {
         plain.close();
     }
 
-    /** Serves the join page and its files, but none of the administration pages. */
+    /** Serves the join page, the page for users' spaces and their files, but none of the administration pages. */
     private record GuestPageRoute(PageRoute pages) implements HttpRoute {
+        private static final List<String> PAGES = List.of("/", "/join", "/spaces");
+        private static final List<String> DIRECTORIES = List.of("/join/", "/guest/", "/spaces/", "/shared/");
+
         @Override
         public boolean serves(String path) {
-            return (path.equals("/join")
-                            || Stream.of("/join/", "/guest/", "/shared/").anyMatch(path::startsWith))
-                    && pages.serves(path);
+            return (PAGES.contains(path) || DIRECTORIES.stream().anyMatch(path::startsWith)) && pages.serves(path);
         }
 
         @Override
         public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
-            return pages.answer(request);
+            return request.path().equals("/") ? pages.answer(request, "/join") : pages.answer(request);
         }
     }
 

@@ -22,7 +22,7 @@ public interface CallMedia {
     /** Called after a participant has received the list of participants. */
     default void joined(CallParticipant participant) {}
 
-    /** Called when a participant's microphone or video state has changed, also when the owner has muted the participant. */
+    /** Called when a participant's microphone, video or other state has changed, also when a moderator has muted the participant. */
     default void updated(CallParticipant participant) {}
 
     /**

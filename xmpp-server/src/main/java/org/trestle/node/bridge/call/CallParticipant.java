@@ -1,19 +1,40 @@
 package org.trestle.node.bridge.call;
 
+import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
+import org.trestle.xmpp.feature.calls.live.Seat.Role;
 import org.trestle.xmpp.jid.FullJid;
 
-/** A client's session in a call, from its join until it leaves or rejoins. Confined to the bridge's event loop. */
+/** A client's session in a call or in its waiting room, from its join until it leaves or rejoins. Confined to the bridge's event loop. */
 public final class CallParticipant {
     private final FullJid jid;
     private final AdmissionTicket ticket;
     private ParticipantState state;
+
+    final CallSeats.Entry seat;
+    final String receipt;
+
+    /** The name under which moderators see a waiting guest. It is fixed, so that the guest cannot flood them with lists. */
+    final String nameOnArrival;
+
+    /** Whether the seat is kept if this session ends without an explicit {@code <leave/>}. */
+    final boolean holdsSeat;
+
     long lastHeardNanos;
 
-    CallParticipant(FullJid jid, AdmissionTicket ticket, ParticipantState state) {
-        this.jid = jid;
-        this.ticket = ticket;
-        this.state = state;
+    /** The ID of the bridge's last ping. It is random, so that another participant cannot provoke an error with it. */
+    @Nullable
+    String pingId;
+
+    CallParticipant(CallEntrance.Request request, CallSeats.Entry seat, long nowNanos) {
+        this.jid = request.client();
+        this.ticket = request.ticket();
+        this.state = request.state();
+        this.receipt = request.receipt();
+        this.holdsSeat = request.holdsSeat();
+        this.nameOnArrival = state.name();
+        this.seat = seat;
+        this.lastHeardNanos = nowNanos;
     }
 
     /** Returns the client's real JID, which other participants never see. */
@@ -32,7 +53,15 @@ public final class CallParticipant {
     }
 
     public boolean isOwner() {
-        return ticket.owner();
+        return seat.role == Role.OWNER;
+    }
+
+    boolean isModerator() {
+        return seat.role == Role.MODERATOR || isOwner();
+    }
+
+    boolean isWaiting() {
+        return seat.role == Role.WAITING;
     }
 
     public ParticipantState state() {

@@ -16,17 +16,16 @@ import org.trestle.node.bridge.link.BridgeClusterLink;
 import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
 import org.trestle.xmpp.feature.calls.live.AvailableCallBridge;
+import org.trestle.xmpp.feature.calls.live.Seat;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
 
 /**
  * Holds the calls on this bridge and keeps them consistent with the cluster: it reports their participants, and closes a call
  * that the cluster has ended or has moved to another bridge. Confined to the bridge's event loop.
  */
 public final class CallRegistry {
-    /** The prefix of the IDs of pings to participants. */
-    static final String PING_ID = "alive-";
-
     static final String PING = "urn:xmpp:ping";
 
     private static final Logger log = LoggerFactory.getLogger(CallRegistry.class);
@@ -38,7 +37,7 @@ public final class CallRegistry {
     private static final Duration PING_AFTER = Duration.ofSeconds(20);
 
     final BridgeClusterLink link;
-    final AccountRateLimiter limiter;
+    final BridgeLimits limits;
     final TicketChecker tickets;
     final LongSupplier nanoTime;
 
@@ -49,11 +48,14 @@ public final class CallRegistry {
     /** The calls that the cluster has assigned to this bridge, by call ID, from the latest heartbeat response. */
     private Map<String, Element> claims = Map.of();
 
+    /** Orders the requests for rules and the confirmed changes, so that a late answer cannot undo a newer one. */
+    private long sequence;
+
     public CallRegistry(BridgeClusterLink link, String secret, MediaBackend backend, LongSupplier nanoTime) {
         this.link = link;
         this.backend = backend;
         this.nanoTime = nanoTime;
-        this.limiter = new AccountRateLimiter(nanoTime);
+        this.limits = new BridgeLimits(link, nanoTime);
         this.tickets = new TicketChecker(secret, instance, nanoTime);
     }
 
@@ -63,37 +65,110 @@ public final class CallRegistry {
     }
 
     /**
-     * Returns the call to which an admission ticket grants access, and opens the call if necessary. Returns null if the
-     * bridge has too many calls.
+     * Returns the call to which a ticket grants access, with rules that are at least as new as the ticket's use, and opens
+     * the call if necessary. The stage fails if the cluster does not confirm that the call is on this bridge.
      */
-    @Nullable
-    HostedCall open(AdmissionTicket ticket) {
-        HostedCall call = calls.get(ticket.call());
-        if (call == null && calls.size() < AvailableCallBridge.MAX_CALLS) {
-            call = new HostedCall(ticket.call(), ticket.space(), link, limiter, backend);
-            Element claim = claims.get(ticket.call());
-            call.lock(claim != null && "true".equals(claim.attribute("locked")));
-            calls.put(call.id(), call);
-            log.info("call {} opened", call.id());
+    CompletionStage<HostedCall> open(AdmissionTicket ticket) {
+        long asked = ++sequence;
+        return state(ticket.space(), ticket.call()).thenApply(state -> {
+            HostedCall call = calls.get(ticket.call());
+            if (call == null) {
+                if (calls.size() >= AvailableCallBridge.MAX_CALLS) {
+                    throw new IllegalStateException("the bridge has too many calls");
+                }
+                call = new HostedCall(ticket, recordedSeats(state), this, backend);
+                calls.put(call.id(), call);
+                log.info("call {} opened", call.id());
+            }
+            apply(call, CallRules.of(state), asked);
+            return call;
+        });
+    }
+
+    /** Applies the cluster's current rules to a call. The stage completes with the node's {@code <call/>} element. */
+    CompletionStage<Element> refresh(HostedCall call) {
+        long asked = ++sequence;
+        return state(call.space(), call.id()).thenApply(state -> {
+            apply(call, CallRules.of(state), asked);
+            synchronize(call);
+            return state;
+        });
+    }
+
+    /** Applies a change of the rules that the cluster has just confirmed. */
+    void confirm(HostedCall call, CallRules rules) {
+        apply(call, rules, ++sequence);
+    }
+
+    private static void apply(HostedCall call, CallRules rules, long asOf) {
+        if (asOf > call.rulesSequence) {
+            call.rulesSequence = asOf;
+            call.apply(rules);
         }
-        return call;
+    }
+
+    private CompletionStage<Element> state(String space, String id) {
+        return link.ask(Iq.Type.GET, request("state", space, id).build()).thenApply(answer -> {
+            Element state = answer.isError() ? null : answer.child("state", CallsFeature.NAMESPACE);
+            Element claim = state == null ? null : state.child("call", CallsFeature.NAMESPACE);
+            Element error = answer.child("error", Namespaces.CLIENT);
+            if (error != null && error.child("service-unavailable", Namespaces.STANZA_ERRORS) != null) {
+                // A node of an earlier release states the rules only in its answers to heartbeats.
+                return claims.getOrDefault(
+                        id, Element.of("call", CallsFeature.NAMESPACE).build());
+            }
+            if (claim == null) {
+                throw new IllegalStateException("the node did not confirm the call");
+            }
+            return claim;
+        });
+    }
+
+    private static @Nullable List<Seat> recordedSeats(Element state) {
+        String count = state.attribute("seats");
+        return count == null || count.equals("unknown")
+                ? null
+                : state.children().stream()
+                        .filter(child -> child.is("seat", CallsFeature.NAMESPACE))
+                        .map(Seat::of)
+                        .toList();
     }
 
     /**
-     * Reports a call's participants to the cluster if they have changed. Closes the call once the cluster has
-     * acknowledged that it is empty.
+     * Completes a change to a call: admits the guests who no longer have to wait, informs the moderators, and reports the
+     * participants and seats to the cluster. Closes the call once the cluster has acknowledged that no seat is left.
      */
     void synchronize(HostedCall call) {
-        if (call.reporting || calls.get(call.id()) != call) {
+        if (calls.get(call.id()) != call) {
             return;
         }
-        if (!call.needsReport) {
-            if (call.participants().isEmpty()) {
+        call.entrance.admitIfOpen();
+        call.announceWaiting();
+        if (call.reporting) {
+            return;
+        }
+        Element report = report(call);
+        if (report.equals(call.reported)) {
+            if (call.seats.snapshot().isEmpty()) {
                 close(call, "it is empty");
             }
             return;
         }
-        Element.Builder report = request("report", call);
+        call.reported = report;
+        call.reporting = true;
+        link.ask(Iq.Type.SET, report).whenComplete((answer, failure) -> {
+            call.reporting = false;
+            if (failure == null && !answer.isError()) {
+                synchronize(call);
+            } else {
+                // The report failed; it is retried after the next heartbeat, unless the call has ended by then.
+                call.reported = null;
+            }
+        });
+    }
+
+    private static Element report(HostedCall call) {
+        Element.Builder report = request("report", call.space(), call.id());
         for (CallParticipant participant : call.participants()) {
             report.child(Element.of("member", CallsFeature.NAMESPACE)
                     .attribute("account", participant.jid().bare().toString())
@@ -101,24 +176,20 @@ public final class CallRegistry {
                     .attribute("owner", participant.isOwner() ? "true" : null)
                     .build());
         }
-        call.needsReport = false;
-        call.reporting = true;
-        link.ask(Iq.Type.SET, report.build()).whenComplete((answer, failure) -> {
-            call.reporting = false;
-            if (failure == null && !answer.isError()) {
-                synchronize(call);
-            } else {
-                // The report failed; it is retried after the next heartbeat, unless the call has ended by then.
-                call.needsReport = true;
-            }
-        });
+        if (call.rules().grants() == null) {
+            return report.build(); // A node of an earlier release would take the seats for a malformed member.
+        }
+        Element.Builder seats = Element.of("seats", CallsFeature.NAMESPACE)
+                .attribute("waiting", String.valueOf(call.seats.waiting().size()));
+        call.seats.snapshot().forEach(seat -> seats.child(seat.element(CallsFeature.NAMESPACE)));
+        return report.child(seats.build()).build();
     }
 
     /** Returns a builder for a request to the XMPP server, with the attributes that identify the call. */
-    static Element.Builder request(String name, HostedCall call) {
+    static Element.Builder request(String name, String space, String call) {
         return Element.of(name, CallsFeature.NAMESPACE)
-                .attribute("space", call.space())
-                .attribute("call", call.id());
+                .attribute("space", space)
+                .attribute("call", call);
     }
 
     /**
@@ -160,8 +231,15 @@ public final class CallRegistry {
                 close(call, "it has ended or moved to another bridge");
                 continue;
             }
-            call.lock("true".equals(claim.attribute("locked")));
-            call.needsReport |= !String.valueOf(call.participants().size()).equals(claim.attribute("members"));
+            if (!call.refreshing && !CallRules.of(claim).equals(call.rules())) {
+                // The heartbeat may come from a node that lags behind, so it only prompts a request for the rules.
+                call.refreshing = true;
+                refresh(call).whenComplete((state, failure) -> call.refreshing = false);
+            }
+            if (!call.reporting && !isRecorded(call, claim)) {
+                call.reported = null;
+            }
+            call.seats.expire(CallSeats.HELD);
             pingSilent(call);
             synchronize(call);
         }
@@ -179,13 +257,22 @@ public final class CallRegistry {
         }
     }
 
+    /** Returns whether the counts in the cluster's record of a call match the call. */
+    private static boolean isRecorded(HostedCall call, Element claim) {
+        return String.valueOf(call.participants().size()).equals(claim.attribute("members"))
+                && (claim.attribute("seats") == null
+                        || (String.valueOf(call.seats.snapshot().size()).equals(claim.attribute("seats"))
+                                && String.valueOf(call.seats.waiting().size()).equals(claim.attribute("waiting"))));
+    }
+
     private void pingSilent(HostedCall call) {
         long now = nanoTime.getAsLong();
-        for (CallParticipant participant : call.participants()) {
+        for (CallParticipant participant : call.seats.sessions()) {
             if (now - participant.lastHeardNanos > PING_AFTER.toNanos()) {
                 participant.lastHeardNanos = now;
+                participant.pingId = UUID.randomUUID().toString();
                 Element ping = Element.of("ping", PING).build();
-                link.send(Iq.of(Iq.Type.GET, call.jid(), participant.jid(), PING_ID + now, ping));
+                link.send(Iq.of(Iq.Type.GET, call.jid(), participant.jid(), participant.pingId, ping));
             }
         }
     }

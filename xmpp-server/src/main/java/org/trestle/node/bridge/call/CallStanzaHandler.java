@@ -1,11 +1,11 @@
 package org.trestle.node.bridge.call;
 
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.node.bridge.call.AccountRateLimiter.Limit;
 import org.trestle.node.bridge.call.HostedCall.Departure;
 import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
@@ -13,6 +13,7 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -28,16 +29,24 @@ public final class CallStanzaHandler {
     private static final int MAX_STANZA_BYTES = 128 << 10;
     private static final int MAX_ID_CHARS = 100;
     private static final int FORWARDED_BYTES_PER_STANZA = 1024;
+    private static final int PRESENCE_BYTES = 400;
     private static final StanzaError RATE_LIMITED =
             StanzaError.of(Condition.POLICY_VIOLATION, "too many requests; wait a minute");
-    private static final StanzaError NOT_IN_CALL = StanzaError.of(Condition.NOT_ACCEPTABLE, "you are not in this call");
+    static final StanzaError NOT_IN_CALL = StanzaError.of(Condition.NOT_ACCEPTABLE, "you are not in this call");
 
     private final CallRegistry calls;
-    private final AccountRateLimiter limiter;
+    private final BridgeLimits limits;
+    private final ModerationHandler moderation;
+    private final InvitationHandler invitations;
+
+    /** The ticket of each client whose join waits for the node's answer. A departure cancels the join. */
+    private final Map<Jid, AdmissionTicket> joining = new HashMap<>();
 
     public CallStanzaHandler(CallRegistry calls) {
         this.calls = calls;
-        this.limiter = calls.limiter;
+        this.limits = calls.limits;
+        this.moderation = new ModerationHandler(calls);
+        this.invitations = new InvitationHandler(calls);
     }
 
     public void handle(Stanza stanza) {
@@ -50,18 +59,17 @@ public final class CallStanzaHandler {
         }
         HostedCall call = calls.find(to.local());
         CallParticipant sender = call == null ? null : call.sender(from);
-        if (isDeparture(stanza, id)) {
+        if (isDeparture(stanza, sender)) {
+            joining.computeIfPresent(from, (client, ticket) -> ticket.call().equals(to.local()) ? null : ticket);
             if (call != null && sender != null) {
-                call.leave(sender, Departure.LEFT);
+                boolean keepsSeat = sender.holdsSeat && stanza.child("leave", CallsFeature.NAMESPACE) == null;
+                call.leave(sender, keepsSeat ? Departure.SUSPENDED : Departure.LEFT);
+                calls.synchronize(call);
             }
         } else if (to.local() == null) {
             toBridge(stanza, from);
-        } else if (limiter.tryAcquire(from, Limit.STANZAS, weight(stanza, to))) {
+        } else if (limits.admitsStanza(from, weight(stanza, to))) {
             toCall(stanza, from, call, sender);
-        }
-        call = calls.find(to.local());
-        if (call != null) {
-            calls.synchronize(call);
         }
     }
 
@@ -75,10 +83,14 @@ public final class CallStanzaHandler {
                 : 1;
     }
 
-    private static boolean isDeparture(Stanza stanza, String id) {
-        return stanza instanceof Presence presence
-                ? presence.type() == Presence.Type.UNAVAILABLE || presence.isError()
-                : stanza.isError() && id.startsWith(CallRegistry.PING_ID);
+    private static boolean isDeparture(Stanza stanza, @Nullable CallParticipant sender) {
+        if (stanza instanceof Presence presence) {
+            return presence.type() == Presence.Type.UNAVAILABLE || presence.isError();
+        }
+        return stanza instanceof Iq iq
+                && iq.isError()
+                && sender != null
+                && iq.id().equals(sender.pingId);
     }
 
     /**
@@ -93,7 +105,7 @@ public final class CallStanzaHandler {
         }
         boolean fromServer =
                 from.local() == null && calls.link.domain().domain().endsWith("." + from.domain());
-        if (!fromServer && !limiter.tryAcquire(from, Limit.STANZAS)) {
+        if (!fromServer && !limits.admitsStanza(from, 1)) {
             return;
         }
         if (iq.child("ping", CallRegistry.PING) != null
@@ -116,7 +128,7 @@ public final class CallStanzaHandler {
             } else {
                 calls.link.send(iq.result());
             }
-        } else if (limiter.isExhausted(from, Limit.INVALID)) {
+        } else if (limits.hasSentTooManyInvalid(from)) {
             refuse(stanza, RATE_LIMITED);
         } else if (stanza.payload().length > MAX_STANZA_BYTES) {
             refuseInvalid(stanza, from, Condition.BAD_REQUEST, "the stanza exceeds " + MAX_STANZA_BYTES + " bytes");
@@ -124,7 +136,7 @@ public final class CallStanzaHandler {
             if (presence.type() == Presence.Type.AVAILABLE && from instanceof FullJid client) {
                 presence(presence, client, call, sender);
             }
-        } else if (call == null || sender == null) {
+        } else if (call == null || sender == null || sender.isWaiting()) {
             refuse(stanza, NOT_IN_CALL);
         } else if (stanza instanceof Message message && !message.isError()) {
             chat(message, call, sender);
@@ -139,20 +151,25 @@ public final class CallStanzaHandler {
         Element ticket = presence.child("ticket", CallsFeature.NAMESPACE);
         if (state == null) {
             refuseInvalid(presence, from, Condition.JID_MALFORMED, ParticipantState.NAME_RULE);
-        } else if (!limiter.tryAcquire(from, Limit.BROADCASTS)) {
+        } else if (!limits.admitsBroadcast(from)) {
             refuse(presence, RATE_LIMITED);
         } else if (ticket != null) {
-            join(presence, from, ticket.text(), state, sender);
+            join(presence, from, ticket, state, sender);
         } else if (call != null && sender != null) {
-            call.update(sender, state);
+            if (limits.admitsOutput(call, call.participants().size(), PRESENCE_BYTES)) {
+                call.update(sender, state);
+                calls.synchronize(call);
+            } else {
+                refuse(presence, RATE_LIMITED);
+            }
         } else {
             refuse(presence, StanzaError.of(Condition.REGISTRATION_REQUIRED, "joining this call needs a ticket"));
         }
     }
 
     private void join(
-            Presence presence, FullJid from, String text, ParticipantState state, @Nullable CallParticipant sender) {
-        AdmissionTicket ticket = calls.tickets.verify(text, from);
+            Presence presence, FullJid from, Element proof, ParticipantState state, @Nullable CallParticipant sender) {
+        AdmissionTicket ticket = calls.tickets.verify(proof.text(), from);
         Jid to = Objects.requireNonNull(presence.to());
         if (ticket == null
                 || !ticket.call().equals(to.local())
@@ -160,7 +177,8 @@ public final class CallStanzaHandler {
             refuseInvalid(presence, from, Condition.NOT_AUTHORIZED, "the ticket is not valid for you or for this call");
             return;
         }
-        if (sender != null && sender.session().equals(ticket.nonce())) {
+        if (ticket.equals(joining.get(from))
+                || (sender != null && sender.session().equals(ticket.nonce()))) {
             return; // Ignore a duplicate join, which a node can deliver after a failover.
         }
         String objection = calls.tickets.use(ticket);
@@ -168,18 +186,41 @@ public final class CallStanzaHandler {
             refuseInvalid(presence, from, Condition.NOT_AUTHORIZED, objection);
             return;
         }
-        HostedCall call = calls.open(ticket);
-        if (call == null || (call.isFull() && call.participant(ticket.nickname()) == null)) {
-            refuse(presence, StanzaError.of(Condition.RESOURCE_CONSTRAINT, "this call is full"));
-        } else if (call.hasRemoved(ticket.account()) && !ticket.owner()) {
-            refuse(presence, StanzaError.of(Condition.FORBIDDEN, "the owner has removed you from this call"));
-        } else if (call.isLocked() && ticket.kind() == AdmissionTicket.Kind.ENTRY && !ticket.owner()) {
-            refuse(presence, StanzaError.of(Condition.NOT_ALLOWED, "this call is locked"));
-        } else {
-            CallParticipant participant = new CallParticipant(from, ticket, state);
-            participant.lastHeardNanos = calls.nanoTime.getAsLong();
-            call.enter(participant, calls.tickets.receipt(ticket));
+        CallEntrance.Request request = new CallEntrance.Request(
+                from, ticket, calls.tickets.receipt(ticket), state, "true".equals(proof.attribute("hold")));
+        HostedCall running = calls.find(ticket.call());
+        if (running != null
+                && running.seats.find(ticket.nickname()) != null
+                && running.rules().accepts(ticket.grant())) {
+            joining.remove(from);
+            enter(presence, running, request);
+            return;
         }
+        // A newcomer is judged by the cluster's current rules, which may be newer than both its ticket and the last
+        // heartbeat.
+        joining.put(from, ticket);
+        calls.open(ticket).whenComplete((call, failure) -> {
+            boolean wanted = joining.remove(from, ticket);
+            if (wanted && failure == null) {
+                enter(presence, call, request);
+            } else if (wanted) {
+                refuse(
+                        presence,
+                        StanzaError.of(
+                                Condition.RECIPIENT_UNAVAILABLE,
+                                "this bridge cannot host the call now; ask for a new ticket"));
+            } else if (failure == null) {
+                calls.synchronize(call);
+            }
+        });
+    }
+
+    private void enter(Presence presence, HostedCall call, CallEntrance.Request request) {
+        StanzaError refusal = call.entrance.join(request);
+        if (refusal != null) {
+            refuse(presence, refusal);
+        }
+        calls.synchronize(call);
     }
 
     private void chat(Message message, HostedCall call, CallParticipant sender) {
@@ -197,10 +238,14 @@ public final class CallStanzaHandler {
                     sender.jid(),
                     Condition.BAD_REQUEST,
                     "a message has at most " + MAX_CHAT_CHARS + " characters");
-        } else if (!limiter.tryAcquire(sender.jid(), Limit.BROADCASTS)) {
-            refuse(message, RATE_LIMITED);
         } else if (!text.isBlank()) {
-            call.chat(sender, message.id(), text);
+            Payload copy =
+                    Payload.of(Element.of("body", Namespaces.CLIENT).text(text).build());
+            if (limits.admitsBroadcast(sender.jid()) && limits.admitsChat(call, copy.bytes().length)) {
+                call.chat(sender, message.id(), copy);
+            } else {
+                refuse(message, RATE_LIMITED);
+            }
         }
     }
 
@@ -210,81 +255,37 @@ public final class CallStanzaHandler {
             CallParticipant recipient = call.participant(nickname);
             if (recipient == null) {
                 refuse(iq, StanzaError.of(Condition.ITEM_NOT_FOUND, "this participant has left"));
+            } else if (!limits.admitsOutput(call, 1, iq.payload().length)) {
+                refuse(iq, RATE_LIMITED);
             } else {
                 call.media().forward(call, sender, recipient, iq);
             }
         } else if (iq.isRequest()) {
-            Element moderation = iq.child("moderate", CallsFeature.NAMESPACE);
-            if (moderation == null) {
+            Element moderate = iq.child("moderate", CallsFeature.NAMESPACE);
+            Element invitation = iq.child("invitation", CallsFeature.NAMESPACE);
+            if (moderate == null && invitation == null) {
                 call.media().request(call, sender, iq);
-            } else {
-                moderate(iq, moderation, call, sender);
+            } else if (!limits.admitsBroadcast(sender.jid())
+                    || !limits.admitsOutput(call, call.participants().size(), PRESENCE_BYTES)) {
+                refuse(iq, RATE_LIMITED);
+            } else if (moderate != null) {
+                moderation.handle(iq, moderate, call, sender);
+                calls.synchronize(call);
+            } else if (invitation != null) {
+                invitations.handle(iq, invitation, call, sender);
             }
         }
-    }
-
-    private void moderate(Iq iq, Element request, HostedCall call, CallParticipant sender) {
-        String action = String.valueOf(request.attribute("action"));
-        CallParticipant target = call.participant(request.attribute("nickname"));
-        if (!sender.isOwner()) {
-            refuseInvalid(iq, sender.jid(), Condition.FORBIDDEN, "only the owner of the space may moderate");
-        } else if (!limiter.tryAcquire(sender.jid(), Limit.BROADCASTS)) {
-            refuse(iq, RATE_LIMITED);
-        } else if (action.equals("lock") || action.equals("unlock")) {
-            boolean locked = action.equals("lock");
-            record(iq, call, "locked", String.valueOf(locked), () -> call.lock(locked));
-        } else if (!action.equals("mute") && !action.equals("remove")) {
-            call.refuseInvalid(sender, iq, "the action must be mute, remove, lock or unlock");
-        } else if (target == null) {
-            refuse(iq, StanzaError.of(Condition.ITEM_NOT_FOUND, "this participant has left"));
-        } else if (action.equals("mute")) {
-            call.notify(target, Element.of("muted", CallsFeature.NAMESPACE).build());
-            call.update(target, target.state().muted());
-            call.send(iq.result());
-        } else if (target.isOwner()) {
-            refuse(iq, StanzaError.of(Condition.NOT_ALLOWED, "the owner cannot be removed"));
-        } else {
-            Jid account = target.jid().bare();
-            record(
-                    iq,
-                    call,
-                    "remove",
-                    account.toString(),
-                    () -> List.copyOf(call.participants()).stream()
-                            .filter(each -> each.jid().bare().equals(account))
-                            .forEach(each -> call.leave(each, Departure.REMOVED)));
-        }
-    }
-
-    /**
-     * Records a moderation action in the cluster and applies it only after the confirmation, so that the action
-     * survives the loss of this bridge.
-     */
-    private void record(Iq iq, HostedCall call, String attribute, String value, Runnable apply) {
-        Element request = CallRegistry.request("moderate", call)
-                .attribute(attribute, value)
-                .build();
-        calls.link.ask(Iq.Type.SET, request).whenComplete((answer, failure) -> {
-            if (failure != null || answer.isError()) {
-                refuse(iq, StanzaError.of(Condition.RESOURCE_CONSTRAINT, "the server did not confirm this; try again"));
-                return;
-            }
-            log.info("call {}: {} set {}={}", call.id(), iq.from(), attribute, value);
-            apply.run();
-            call.send(iq.result());
-            calls.synchronize(call);
-        });
     }
 
     private void refuseInvalid(Stanza stanza, Jid from, Condition condition, String reason) {
-        limiter.tryAcquire(from, Limit.INVALID);
+        limits.countInvalid(from);
         log.warn("refused a stanza from {}: {}", from.bare(), reason);
         refuse(stanza, StanzaError.of(condition, reason));
     }
 
     private void refuse(Stanza stanza, StanzaError error) {
         Stanza refusal = stanza instanceof Iq iq && !iq.isRequest() ? null : error.error(stanza);
-        if (refusal != null) {
+        if (refusal != null && limits.admitsRefusal()) {
             calls.link.send(refusal);
         }
     }

@@ -10,6 +10,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.bridge.link.BridgeClusterLink;
 import org.trestle.xmpp.feature.calls.CallsFeature;
+import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
+import org.trestle.xmpp.feature.calls.live.Seat;
+import org.trestle.xmpp.feature.calls.live.Seat.Role;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
@@ -21,60 +24,84 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
-import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * A call on this bridge. Its participants see it as a chat room (XEP-0045). It exists while it has participants; state
+ * A call on this bridge. Its participants see it as a chat room (XEP-0045). It exists while anybody is in it or waits; state
  * that must survive a bridge failure is stored in the cluster. Confined to the bridge's event loop.
  */
 public final class HostedCall {
     private static final String MUC_USER = "http://jabber.org/protocol/muc#user";
     private static final int MAX_REMEMBERED_ENTRIES = 100;
 
-    /** Why a participant is no longer in the call, with the status code of XEP-0045 section 15.6. */
+    /** Why a session has ended, with the status code of XEP-0045 section 15.6 and the element that names the cause. */
     enum Departure {
-        LEFT(null),
-        REMOVED("307"),
+        LEFT(null, null),
+        /** The client has lost its session, or reloads its page. It keeps its seat. */
+        SUSPENDED(null, null),
+        REMOVED("307", null),
+        /** The guest was not admitted from the waiting room. */
+        REFUSED("307", "refused"),
+        /** The link, passcode or policy from which the admission came has changed. */
+        REVOKED("307", "revoked"),
+        /** Another session of the same account has taken the seat. */
+        REPLACED("307", "replaced"),
         /**
          * The bridge has stopped hosting the call. The client then asks the XMPP server whether the call has moved to
          * another bridge or has ended.
          */
-        CLOSED("332");
+        CLOSED("332", null);
 
         private final @Nullable String status;
+        private final @Nullable String cause;
 
-        Departure(@Nullable String status) {
+        Departure(@Nullable String status, @Nullable String cause) {
             this.status = status;
+            this.cause = cause;
         }
     }
+
+    final CallSeats seats;
+    final CallEntrance entrance;
 
     private final String id;
     private final String space;
     private final BareJid jid;
     private final BridgeClusterLink link;
-    private final AccountRateLimiter limiter;
+    private final BridgeLimits limits;
     private final String mode;
-    private final int capacity;
     private final CallMedia media;
     private final Map<String, CallParticipant> participants = new LinkedHashMap<>();
     private final Set<String> recentMessages = new LinkedHashSet<>();
     private final Set<String> removedAccounts = new LinkedHashSet<>();
-    private boolean locked;
+    private final Set<String> endedSeats = new LinkedHashSet<>();
+    private CallRules rules = CallRules.OPEN;
 
-    /** Whether this call's participant list has to be reported to the cluster again. */
-    boolean needsReport;
+    /** The waiting guests as the moderators know them. */
+    private Element announcedWaiting = waitingList(List.of());
 
-    /** Whether a report of the participant list to the cluster is in flight. */
+    /** The position of {@link #rules} in the order of {@link CallRegistry}'s requests. */
+    long rulesSequence;
+
+    /** The last report to the cluster; null if it failed or the cluster does not have it. */
+    @Nullable
+    Element reported;
+
+    /** Whether a report to the cluster is in flight. */
     boolean reporting;
 
-    HostedCall(String id, String space, BridgeClusterLink link, AccountRateLimiter limiter, MediaBackend backend) {
-        this.id = id;
-        this.space = space;
+    /** Whether a request for the rules, caused by a heartbeat, is in flight. */
+    boolean refreshing;
+
+    /** @param restored the seats that the cluster has recorded, or null if they are unknown */
+    HostedCall(AdmissionTicket first, @Nullable List<Seat> restored, CallRegistry calls, MediaBackend backend) {
+        this.id = first.call();
+        this.space = first.space();
+        this.link = calls.link;
         this.jid = BareJid.of(id, link.domain().domain());
-        this.link = link;
-        this.limiter = limiter;
+        this.limits = calls.limits;
         this.mode = backend.mode();
-        this.capacity = backend.capacity();
+        this.seats = new CallSeats(restored == null ? List.of() : restored, calls.nanoTime);
+        this.entrance = new CallEntrance(this, backend.capacity(), restored != null, calls.nanoTime);
         this.media = backend.open(this);
     }
 
@@ -92,7 +119,7 @@ public final class HostedCall {
         return jid.withResource(participant.nickname());
     }
 
-    /** Returns a live view of the participants, in the order of their arrival. */
+    /** Returns a live view of the participants, in the order of their arrival. Waiting guests are not included. */
     public Collection<CallParticipant> participants() {
         return Collections.unmodifiableCollection(participants.values());
     }
@@ -123,14 +150,14 @@ public final class HostedCall {
 
     public void refuse(Stanza stanza, StanzaError error) {
         Stanza refusal = error.error(stanza);
-        if (refusal != null) {
+        if (refusal != null && limits.admitsRefusal()) {
             send(refusal);
         }
     }
 
     /** Refuses a malformed request with {@code bad-request}, and counts it against the sender's limit for invalid input. */
     public void refuseInvalid(CallParticipant from, Iq request, String reason) {
-        limiter.tryAcquire(from.jid(), AccountRateLimiter.Limit.INVALID);
+        limits.countInvalid(from.jid());
         refuse(request, StanzaError.of(Condition.BAD_REQUEST, reason));
     }
 
@@ -142,39 +169,62 @@ public final class HostedCall {
         return media;
     }
 
-    boolean isLocked() {
-        return locked;
-    }
-
-    boolean isFull() {
-        return participants.size() >= capacity || media.isSaturated();
+    CallRules rules() {
+        return rules;
     }
 
     /**
-     * Returns whether the call's owner has removed this account from the call. The bridge checks this itself, because a
+     * Returns whether a moderator has removed this account from the call. The bridge checks this itself, because a
      * node may have issued an admission ticket to the account before the removal.
      */
     boolean hasRemoved(String account) {
         return removedAccounts.contains(account);
     }
 
+    /** Returns whether the seat with this nickname has recently been given up. */
+    boolean hasEnded(String nickname) {
+        return endedSeats.contains(nickname);
+    }
+
+    boolean hasSeat(String account, Role role) {
+        return !seats.matching(seat -> seat.role == role && seat.account.equals(account))
+                .isEmpty();
+    }
+
+    /** Returns the participant or the waiting guest with this real JID, or null. */
     @Nullable
     CallParticipant sender(Jid from) {
-        return participants.values().stream()
-                .filter(participant -> participant.jid().equals(from))
+        return seats.sessions().stream()
+                .filter(session -> session.jid().equals(from))
                 .findFirst()
                 .orElse(null);
     }
 
-    /**
-     * Adds a participant, replacing its earlier session if it has one. As in XEP-0045, the new participant receives the
-     * other participants' presence first and its own presence last.
-     */
-    void enter(CallParticipant newcomer, String receipt) {
-        CallParticipant sameClient = sender(newcomer.jid());
-        if (sameClient != null && !sameClient.nickname().equals(newcomer.nickname())) {
-            leave(sameClient, Departure.LEFT);
+    /** Tells the session in a seat that it is being replaced, unless it is the same client that rejoins. */
+    void vacateFor(CallSeats.Entry seat, FullJid successor) {
+        CallParticipant earlier = seat.occupant;
+        if (earlier != null && !earlier.jid().equals(successor)) {
+            send(departure(earlier, earlier, Departure.REPLACED));
         }
+    }
+
+    /**
+     * Puts a session into its seat, in place of an earlier one. As in XEP-0045, a new participant receives the other
+     * participants' presence first and its own presence last. A waiting guest receives only its own.
+     */
+    void occupy(CallParticipant newcomer) {
+        newcomer.seat.occupant = newcomer;
+        if (newcomer.isWaiting()) {
+            send(presence(
+                    newcomer,
+                    newcomer,
+                    element("waiting").attribute("receipt", newcomer.receipt).build()));
+            return;
+        }
+        if (newcomer.seat.muted) {
+            newcomer.state(newcomer.state().muted());
+        }
+        seats.raiseHand(newcomer.seat, newcomer.state().hand());
         CallParticipant earlier = participants.put(newcomer.nickname(), newcomer);
         if (earlier != null) {
             media.left(earlier);
@@ -185,64 +235,128 @@ public final class HostedCall {
                 send(presence(newcomer, other, null));
             }
         }
-        Element joined = Element.of("joined", CallsFeature.NAMESPACE)
+        Element joined = element("joined")
                 .attribute("mode", mode)
-                .attribute("locked", String.valueOf(locked))
-                .attribute("receipt", receipt)
+                .attribute("locked", String.valueOf(rules.locked()))
+                .attribute("waiting-room", String.valueOf(rules.waitingRoom()))
+                .attribute("muted", newcomer.seat.muted ? "true" : null)
+                .attribute("receipt", newcomer.receipt)
                 .build();
         send(presence(newcomer, newcomer, joined));
-        needsReport = true;
+        sendWaitingList(newcomer);
         media.joined(newcomer);
     }
 
     void update(CallParticipant participant, ParticipantState state) {
-        needsReport |= !state.name().equals(participant.state().name());
         participant.state(state);
-        participants.values().forEach(recipient -> send(presence(participant, recipient, null)));
-        media.updated(participant);
+        if (!participant.isWaiting()) {
+            participant.seat.muted &= !state.audio();
+            seats.raiseHand(participant.seat, state.hand());
+            broadcast(participant);
+            media.updated(participant);
+        }
     }
 
-    void leave(CallParticipant participant, Departure reason) {
-        if (participants.get(participant.nickname()) != participant) {
+    void changeRole(CallParticipant participant, Role role) {
+        participant.seat.role = role;
+        broadcast(participant);
+        sendWaitingList(participant);
+    }
+
+    private void broadcast(CallParticipant subject) {
+        participants.values().forEach(recipient -> send(presence(subject, recipient, null)));
+    }
+
+    void leave(CallParticipant session, Departure reason) {
+        if (session.seat.occupant != session) {
             return;
         }
-        for (CallParticipant recipient : participants.values()) {
-            // Tell all participants about the departure, unless the bridge is closing the call. In that case tell only
-            // the departing participant, so that clients keep showing each other while the call moves to another
-            // bridge.
-            if (recipient == participant || reason != Departure.CLOSED) {
-                Element status = status(recipient == participant, reason.status);
-                send(Presence.of(Presence.Type.UNAVAILABLE, occupantJid(participant), recipient.jid(), status));
+        send(departure(session, session, reason));
+        if (reason == Departure.SUSPENDED || reason == Departure.CLOSED) {
+            seats.vacate(session.seat);
+        } else {
+            seats.remove(session.seat);
+            remember(endedSeats, session.nickname());
+        }
+        if (participants.remove(session.nickname(), session)) {
+            // When the bridge closes the call, the clients keep showing each other while it moves to another bridge.
+            if (reason != Departure.CLOSED) {
+                participants.values().forEach(recipient -> send(departure(session, recipient, reason)));
             }
+            media.left(session);
         }
-        participants.remove(participant.nickname());
-        if (reason == Departure.REMOVED) {
-            remember(removedAccounts, participant.jid().bare().toString());
+    }
+
+    /** Ends an admission, whether or not its holder is connected. */
+    void end(CallSeats.Entry seat, Departure reason) {
+        if (seat.occupant == null) {
+            seats.remove(seat);
+        } else {
+            leave(seat.occupant, reason);
         }
-        needsReport = true;
-        media.left(participant);
+    }
+
+    /** Ends all admissions of an account, and refuses its tickets from now on. */
+    void remove(String account) {
+        remember(removedAccounts, account);
+        seats.matching(seat -> seat.account.equals(account)).forEach(seat -> end(seat, Departure.REMOVED));
     }
 
     void close() {
-        List.copyOf(participants.values()).forEach(participant -> leave(participant, Departure.CLOSED));
+        seats.sessions().forEach(session -> leave(session, Departure.CLOSED));
         media.close();
     }
 
-    void lock(boolean value) {
-        if (locked != value) {
-            locked = value;
-            Element notice = Element.of("locked", CallsFeature.NAMESPACE)
-                    .attribute("value", String.valueOf(value))
-                    .build();
-            participants.values().forEach(participant -> notify(participant, notice));
+    /** Applies the cluster's rules: announces what has changed, and ends the admissions that have been revoked. */
+    void apply(CallRules next) {
+        CallRules before = rules;
+        rules = next;
+        seats.matching(seat -> !next.accepts(seat.grant)).forEach(seat -> end(seat, Departure.REVOKED));
+        if (next.locked() != before.locked()) {
+            announce("locked", next.locked());
+        }
+        if (next.locked() && !before.locked()) {
+            seats.expire(CallSeats.RESERVED);
+        }
+        if (next.waitingRoom() != before.waitingRoom()) {
+            announce("waiting-room", next.waitingRoom());
         }
     }
 
+    private void announce(String name, boolean value) {
+        Element notice = element(name).attribute("value", String.valueOf(value)).build();
+        participants.values().forEach(participant -> notify(participant, notice));
+    }
+
+    /** Sends the moderators the list of waiting guests if it has changed. */
+    void announceWaiting() {
+        Element list = waitingList(seats.waiting());
+        if (!list.equals(announcedWaiting)) {
+            announcedWaiting = list;
+            participants.values().stream().filter(CallParticipant::isModerator).forEach(each -> notify(each, list));
+        }
+    }
+
+    private void sendWaitingList(CallParticipant participant) {
+        if (participant.isModerator() && !announcedWaiting.children().isEmpty()) {
+            notify(participant, announcedWaiting);
+        }
+    }
+
+    private static Element waitingList(List<CallParticipant> guests) {
+        Element.Builder list = element("waiting");
+        for (CallParticipant guest : guests) {
+            list.child(element("guest")
+                    .attribute("nickname", guest.nickname())
+                    .attribute("name", guest.nameOnArrival)
+                    .build());
+        }
+        return list.build();
+    }
+
     /** Sends a chat message to all participants. A duplicate message is sent only to its sender, as a confirmation. */
-    void chat(CallParticipant from, @Nullable String messageId, String text) {
+    void chat(CallParticipant from, @Nullable String messageId, Payload body) {
         boolean duplicate = messageId != null && !remember(recentMessages, from.nickname() + "/" + messageId);
-        Payload body =
-                Payload.of(Element.of("body", Namespaces.CLIENT).text(text).build());
         for (CallParticipant recipient : duplicate ? List.of(from) : participants.values()) {
             send(new Message(Message.Type.GROUPCHAT, recipient.jid(), occupantJid(from), messageId, null, body));
         }
@@ -266,13 +380,29 @@ public final class HostedCall {
                 Element.of("media", CallsFeature.NAMESPACE)
                         .attribute("audio", state.audio() ? "on" : "off")
                         .attribute("video", state.video())
+                        .attribute("screen", state.screen() ? "on" : "off")
+                        .attribute("quality", state.quality())
                         .build(),
                 Element.of("participant", CallsFeature.NAMESPACE)
                         .attribute("session", subject.session())
                         .attribute("owner", subject.isOwner() ? "true" : null)
+                        .attribute("moderator", subject.isModerator() ? "true" : null)
+                        .attribute("hand", subject.seat.hand == 0 ? null : String.valueOf(subject.seat.hand))
                         .child(joined)
                         .build(),
                 status(subject == recipient, null));
+    }
+
+    private Presence departure(CallParticipant subject, CallParticipant recipient, Departure reason) {
+        Element status = status(subject == recipient, reason.status);
+        Element[] content = reason.cause == null
+                ? new Element[] {status}
+                : new Element[] {status, element(reason.cause).build()};
+        return Presence.of(Presence.Type.UNAVAILABLE, occupantJid(subject), recipient.jid(), content);
+    }
+
+    private static Element.Builder element(String name) {
+        return Element.of(name, CallsFeature.NAMESPACE);
     }
 
     private static Element status(boolean self, @Nullable String code) {

@@ -14,9 +14,18 @@ import org.trestle.xmpp.xml.Element;
  *
  * @param name the display name
  * @param audio whether the microphone is on
- * @param video {@code camera}, {@code screen} or {@code nothing}
+ * @param video {@code camera} or {@code nothing}; {@code screen} if a client sends its screen in place of the camera
+ * @param screen whether the participant shares the screen beside the camera
+ * @param hand whether the participant's hand is raised
+ * @param quality the participant's own rating of its connection: {@code good}, {@code fair}, {@code poor} or null
  */
-public record ParticipantState(String name, boolean audio, String video) {
+public record ParticipantState(
+        String name,
+        boolean audio,
+        String video,
+        boolean screen,
+        boolean hand,
+        @Nullable String quality) {
     static final String NICK = "http://jabber.org/protocol/nick";
     static final String NAME_RULE =
             "the name must have 1 to 80 characters, without angle brackets or control characters";
@@ -27,6 +36,7 @@ public record ParticipantState(String name, boolean audio, String video) {
 
     private static final Pattern INVISIBLE = Pattern.compile("[\\p{Z}\\p{Cf}]*");
     private static final List<String> VIDEO_SOURCES = List.of("camera", "screen", "nothing");
+    private static final List<String> QUALITIES = List.of("good", "fair", "poor");
 
     /** Returns the state in a presence, or null if the name violates {@link #NAME_RULE}. */
     static @Nullable ParticipantState of(Presence presence) {
@@ -36,14 +46,26 @@ public record ParticipantState(String name, boolean audio, String video) {
             return null;
         }
         Element media = presence.child("media", CallsFeature.NAMESPACE);
-        String video = media == null ? "" : Objects.requireNonNullElse(media.attribute("video"), "");
+        String video = attribute(media, "video");
+        String quality = attribute(media, "quality");
         return new ParticipantState(
                 name,
-                media != null && "on".equals(media.attribute("audio")),
-                VIDEO_SOURCES.contains(video) ? video : "nothing");
+                attribute(media, "audio").equals("on"),
+                VIDEO_SOURCES.contains(video) ? video : "nothing",
+                attribute(media, "screen").equals("on"),
+                presence.child("hand", CallsFeature.NAMESPACE) != null,
+                QUALITIES.contains(quality) ? quality : null);
+    }
+
+    private static String attribute(@Nullable Element media, String name) {
+        return media == null ? "" : Objects.requireNonNullElse(media.attribute(name), "");
     }
 
     ParticipantState muted() {
-        return new ParticipantState(name, false, video);
+        return new ParticipantState(name, false, video, screen, hand, quality);
+    }
+
+    ParticipantState withHandLowered() {
+        return new ParticipantState(name, audio, video, screen, false, quality);
     }
 }

@@ -18,6 +18,11 @@ public interface BridgeClusterLink {
     /** Sends a stanza, whose sender must be in the bridge's domain. It is resent if the connection fails. */
     void send(Stanza stanza);
 
+    /** Returns the size of the sent stanzas that no node has acknowledged. */
+    default long backlogBytes() {
+        return 0;
+    }
+
     /**
      * Sends a request to the server itself. The stage completes with the result or the error stanza, and fails if the
      * bridge is not connected or no answer arrives within a few seconds.

@@ -150,6 +150,11 @@ public final class FailoverLink implements BridgeClusterLink, NodeConnection.Eve
     }
 
     @Override
+    public long backlogBytes() {
+        return output.bytes();
+    }
+
+    @Override
     public CompletionStage<Iq> ask(Jid from, Iq.Type type, Element request) {
         if (sending == null) {
             return CompletableFuture.failedFuture(new IllegalStateException("no node is connected"));

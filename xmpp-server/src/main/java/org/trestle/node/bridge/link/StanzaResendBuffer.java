@@ -42,6 +42,10 @@ final class StanzaResendBuffer {
                 .getBytes(StandardCharsets.UTF_8);
     }
 
+    long bytes() {
+        return bytes;
+    }
+
     /** Sends a stanza, or queues it while there is no connection. Returns false if the queue is full. */
     boolean send(byte[] stanza) {
         if (bytes + stanza.length > MAX_UNACKNOWLEDGED_BYTES) {

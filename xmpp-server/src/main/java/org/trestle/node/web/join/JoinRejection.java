@@ -17,7 +17,7 @@ enum JoinRejection {
     FULL(409, "this call is full"),
     /** The owner or an operator has locked the call. */
     LOCKED(423, "this call is locked"),
-    /** The address has exceeded its rate limit. */
+    /** The address, or the passcode guesses at the call ID, exceeded a rate limit. */
     TOO_OFTEN(429, "too many attempts came from this address; wait a minute"),
     /** The call cannot be looked up or joined at the moment. */
     SERVICE(503, "calls cannot be joined at the moment");

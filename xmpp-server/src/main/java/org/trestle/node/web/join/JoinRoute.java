@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -31,7 +30,7 @@ import org.trestle.xmpp.feature.calls.live.AdmissionResult.Admitted;
 import org.trestle.xmpp.feature.calls.live.AdmissionResult.Denied;
 import org.trestle.xmpp.feature.calls.live.CallAdmission;
 import org.trestle.xmpp.feature.calls.live.CallAdmission.JoinCredentials;
-import org.trestle.xmpp.feature.calls.space.GuestPolicy;
+import org.trestle.xmpp.feature.calls.space.JoinPageImage;
 import org.trestle.xmpp.feature.calls.space.MeetingSpace;
 
 /**
@@ -46,6 +45,7 @@ public final class JoinRoute implements JsonRoute {
     private static final Logger LOG = LoggerFactory.getLogger(JoinRoute.class);
     private static final String JOIN = "/api/join";
     private static final String POLICY = "/api/join/policy";
+    private static final String LOOKUP = "/api/join/lookup";
     private static final String INVITED = "/invited.sf";
     private static final Pattern LINK_PART = Pattern.compile("[A-Za-z0-9._-]{1,100}");
     private static final int MAX_BODY_BYTES = 4096;
@@ -58,13 +58,15 @@ public final class JoinRoute implements JsonRoute {
     private final Accounts accounts;
     private final BrowserFailoverHosts others;
     private final Supplier<Instant> clock;
-    private final JoinRateLimiter limits;
+    private final JoinPageSettings page;
+    private final JoinLimits limits;
     private final SecureRandom random = new SecureRandom();
 
     /** @param domain supplies the primary XMPP domain, to which the guests of spaces belong */
     public JoinRoute(
             CallLocator search,
             CallAdmission admission,
+            JoinPageSettings page,
             Supplier<@Nullable String> domain,
             Accounts accounts,
             BrowserFailoverHosts others,
@@ -76,12 +78,18 @@ public final class JoinRoute implements JsonRoute {
         this.accounts = accounts;
         this.others = others;
         this.clock = clock;
-        this.limits = new JoinRateLimiter(nanoTime);
+        this.page = page;
+        this.limits = new JoinLimits(nanoTime);
     }
 
     @Override
     public boolean serves(String path) {
-        return path.equals(JOIN) || path.equals(POLICY) || path.equals(INVITED) || path.equals(JoinFailureReport.PATH);
+        return path.equals(JOIN)
+                || path.equals(POLICY)
+                || path.equals(INVITED)
+                || path.equals(JoinFailureReport.PATH)
+                || path.equals(LOOKUP)
+                || JoinPageSettings.imageAt(path) != null;
     }
 
     @Override
@@ -91,9 +99,13 @@ public final class JoinRoute implements JsonRoute {
 
     @Override
     public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
-        if (request.path().equals(POLICY) || request.path().equals(INVITED)) {
+        JoinPageImage image = JoinPageSettings.imageAt(request.path());
+        if (image != null || request.path().equals(POLICY) || request.path().equals(INVITED)) {
             if (!request.method().equals("GET") && !request.method().equals("HEAD")) {
                 return HttpRoute.now(JsonResponses.wrongMethod(request.method(), "GET"));
+            }
+            if (image != null) {
+                return HttpRoute.now(page.image(image, request));
             }
             return HttpRoute.now(request.path().equals(POLICY) ? policy(request) : redirectInvitation(request));
         }
@@ -102,9 +114,11 @@ public final class JoinRoute implements JsonRoute {
         }
         try {
             Map<String, List<String>> fields = RequestBodyParser.of(request);
-            return request.path().equals(JOIN)
-                    ? join(request, fields)
-                    : HttpRoute.now(logFailureReport(request, JoinFailureReport.of(fields)));
+            return switch (request.path()) {
+                case JOIN -> join(request, fields);
+                case LOOKUP -> HttpRoute.now(lookUp(request, fields));
+                default -> HttpRoute.now(logFailureReport(request, JoinFailureReport.of(fields)));
+            };
         } catch (IllegalArgumentException unreadable) {
             return HttpRoute.now(
                     JsonResponses.error(HttpResponseStatus.BAD_REQUEST, String.valueOf(unreadable.getMessage())));
@@ -116,31 +130,62 @@ public final class JoinRoute implements JsonRoute {
     }
 
     private HttpRouteResponse logFailureReport(HttpRequest request, JoinFailureReport report) {
-        if (!limits.begin(request.peer()).tryAcquire(JoinFailureReport.PATH)) {
+        if (!limits.admitsRequest(JoinFailureReport.PATH, request.peer())) {
             return rateLimited(request, report.number());
         }
         LOG.warn("join case={} peer={}: {}", report.number(), peer(request), report.description());
         return JsonResponses.of(HttpResponseStatus.OK, json -> json.writeBooleanField("success", true));
     }
 
+    /** Names the meeting of a join link, without starting a call or creating an account. */
+    private HttpRouteResponse lookUp(HttpRequest request, Map<String, List<String>> fields) {
+        ErrorReferenceNumber number = ErrorReferenceNumber.next(random);
+        JoinCredentials link = new JoinCredentials(
+                CallLookupRequest.of(fields, "").call(), "", CallLookupRequest.field(fields, "secret"));
+        if (link.secret().isEmpty()) {
+            throw new IllegalArgumentException("\"secret\" must be the secret of a join link");
+        }
+        JoinLimits.Guess guess =
+                limits.admitsRequest(LOOKUP, request.peer()) ? limits.reserveGuess(request.peer(), link) : null;
+        if (guess == null) {
+            return rateLimited(request, number);
+        }
+        MeetingSpace space = admission.find(link);
+        String objection = space == null ? "no space has this call ID" : admission.objection(space, link, null);
+        if (space == null || objection != null) {
+            return refuse(
+                    request, number, JoinRejection.CALL, "a link to " + link.id() + " was opened, but " + objection);
+        }
+        guess.refund();
+        return JsonResponses.of(HttpResponseStatus.OK, json -> {
+            json.writeBooleanField("success", true);
+            json.writeStringField("name", space.displayName());
+            json.writeBooleanField("waitingRoom", admission.hasWaitingRoom(space));
+        });
+    }
+
     private CompletionStage<HttpRouteResponse> join(HttpRequest request, Map<String, List<String>> fields) {
         ErrorReferenceNumber number = ErrorReferenceNumber.next(random);
-        LoginRateLimiter.Attempt attempt = limits.begin(request.peer());
-        if (!attempt.tryAcquire(JOIN)) {
+        if (!limits.admitsRequest(JOIN, request.peer())) {
             return HttpRoute.now(rateLimited(request, number));
         }
         CallLookupRequest lookup = CallLookupRequest.of(fields, guest());
         JoinCredentials credentials =
                 new JoinCredentials(lookup.call(), lookup.passcode(), CallLookupRequest.field(fields, "secret"));
+        JoinLimits.Guess guess = limits.reserveGuess(request.peer(), credentials);
+        if (guess == null) {
+            return HttpRoute.now(rateLimited(request, number));
+        }
         MeetingSpace space = admission.find(credentials);
         String objection = space == null ? null : admission.objection(space, credentials, null);
         if (space != null && objection == null) {
-            return joinSpace(request, number, space, lookup.guest() + "@" + domain.get());
-        }
-        if (objection != null) {
-            // Count the failure before the asynchronous lookup below, so that parallel guesses cannot exceed the rate
-            // limit.
-            attempt.failed();
+            guess.refund();
+            return joinSpace(
+                    request,
+                    number,
+                    space,
+                    lookup.guest() + "@" + domain.get(),
+                    admission.grant(space, credentials, null));
         }
         // If the call ID belongs to a space that has refused the guest, still query the call bridges, exactly as for an
         // unknown call ID. The guest then cannot learn from the response or its timing that the space exists.
@@ -148,15 +193,26 @@ public final class JoinRoute implements JsonRoute {
                 admission.policy().allowsIdEntry() ? search.ask(lookup) : CompletableFuture.completedFuture(List.of());
         return lookedUp.thenCompose(answers -> {
             if (!answers.isEmpty() && answers.get(0).kind() == CallLookupResponse.Kind.WELCOME) {
+                if (objection == null) {
+                    guess.refund();
+                }
                 CallLookupResponse call = answers.get(0);
                 String guest = lookup.guest() + "@" + CallLookupRequest.domain(call.bridge());
-                return createGuest(request, number, guest, call.call(), call.text(), null);
+                return createGuest(
+                        request,
+                        number,
+                        guest,
+                        call.call(),
+                        call.text(),
+                        null,
+                        () -> CompletableFuture.completedFuture(null));
             }
             boolean mayBeGuess = admission.hasSpaces() || !admission.policy().allowsIdEntry();
             JoinRejection refusal = answers.isEmpty() && mayBeGuess ? JoinRejection.CALL : JoinRejection.of(answers);
             if (objection == null
-                    && (refusal == JoinRejection.CALL || (refusal == JoinRejection.SERVICE && mayBeGuess))) {
-                attempt.failed();
+                    && refusal != JoinRejection.CALL
+                    && !(refusal == JoinRejection.SERVICE && mayBeGuess)) {
+                guess.refund();
             }
             String reason = objection != null
                     ? "the space " + lookup.call() + " exists, but " + objection
@@ -168,10 +224,17 @@ public final class JoinRoute implements JsonRoute {
     }
 
     private CompletionStage<HttpRouteResponse> joinSpace(
-            HttpRequest request, ErrorReferenceNumber number, MeetingSpace space, String guest) {
-        return admission.admit(space, guest).thenCompose(result -> {
+            HttpRequest request, ErrorReferenceNumber number, MeetingSpace space, String guest, String grant) {
+        return admission.admit(space, guest, grant, request.peer().network()).thenCompose(result -> {
             if (result instanceof Admitted admitted) {
-                return createGuest(request, number, guest, admitted.jid(), admitted.name(), admitted);
+                return createGuest(
+                        request,
+                        number,
+                        guest,
+                        admitted.jid(),
+                        admitted.name(),
+                        admitted,
+                        () -> admission.recordGuest(guest, space, grant));
             }
             Denied denied = (Denied) result;
             return HttpRoute.now(refuse(
@@ -186,6 +249,7 @@ public final class JoinRoute implements JsonRoute {
      * Creates the guest account and builds the response to the join request.
      *
      * @param admitted the guest's admission to a space; null for a call on a third-party bridge
+     * @param recordOrigin runs once the account exists, and before the guest learns its password
      */
     private CompletionStage<HttpRouteResponse> createGuest(
             HttpRequest request,
@@ -193,7 +257,8 @@ public final class JoinRoute implements JsonRoute {
             String guest,
             String call,
             String name,
-            @Nullable Admitted admitted) {
+            @Nullable Admitted admitted,
+            Supplier<CompletionStage<?>> recordOrigin) {
         if (!limits.admitsGuest(request.peer())) {
             return HttpRoute.now(rateLimited(request, number));
         }
@@ -201,32 +266,34 @@ public final class JoinRoute implements JsonRoute {
         random.nextBytes(bytes);
         String password = Base64.getUrlEncoder().encodeToString(bytes);
         Instant end = clock.get().plus(GUEST_LIFETIME);
-        return accounts.addGuest(guest, password, end).handle((account, failed) -> {
-            if (failed != null) {
-                Throwable cause = failed.getCause() == null ? failed : failed.getCause();
-                return refuse(
-                        request,
-                        number,
-                        JoinRejection.SERVICE,
-                        "could not create the guest account: " + cause.getMessage());
-            }
-            LOG.info("join case={} peer={}: {} is admitted to {}", number, peer(request), guest, call);
-            return JsonResponses.of(HttpResponseStatus.OK, json -> {
-                json.writeBooleanField("success", true);
-                json.writeStringField("case", number.toString());
-                json.writeStringField("call", call);
-                json.writeStringField("name", name);
-                json.writeStringField("user", guest);
-                json.writeStringField("password", password);
-                json.writeStringField("until", end.toString());
-                if (admitted != null) {
-                    json.writeStringField("nickname", admitted.nickname());
-                    json.writeStringField("instance", admitted.instance());
-                    json.writeStringField("ticket", admitted.ticket());
-                }
-                writeOthers(json, request);
-            });
-        });
+        return accounts.addGuest(guest, password, end)
+                .thenCompose(account -> recordOrigin.get())
+                .handle((recorded, failed) -> {
+                    if (failed != null) {
+                        Throwable cause = failed.getCause() == null ? failed : failed.getCause();
+                        return refuse(
+                                request,
+                                number,
+                                JoinRejection.SERVICE,
+                                "could not create the guest account: " + cause.getMessage());
+                    }
+                    LOG.info("join case={} peer={}: {} is admitted to {}", number, peer(request), guest, call);
+                    return JsonResponses.of(HttpResponseStatus.OK, json -> {
+                        json.writeBooleanField("success", true);
+                        json.writeStringField("case", number.toString());
+                        json.writeStringField("call", call);
+                        json.writeStringField("name", name);
+                        json.writeStringField("user", guest);
+                        json.writeStringField("password", password);
+                        json.writeStringField("until", end.toString());
+                        if (admitted != null) {
+                            json.writeStringField("nickname", admitted.nickname());
+                            json.writeStringField("instance", admitted.instance());
+                            json.writeStringField("ticket", admitted.ticket());
+                        }
+                        writeOthers(json, request);
+                    });
+                });
     }
 
     private void writeOthers(JsonGenerator json, HttpRequest request) throws IOException {
@@ -237,16 +304,11 @@ public final class JoinRoute implements JsonRoute {
         json.writeEndArray();
     }
 
-    /**
-     * Returns the options that the join page needs: whether guests may enter a call ID, whether to offer sign-in, the
-     * XMPP domain, and the failover hosts.
-     */
+    /** Returns what the join page needs: the operator's settings, the XMPP domain, and the failover hosts. */
     private HttpRouteResponse policy(HttpRequest request) {
-        GuestPolicy policy = admission.policy();
         return JsonResponses.of(HttpResponseStatus.OK, json -> {
             json.writeBooleanField("success", true);
-            json.writeBooleanField("callIds", policy.allowsIdEntry());
-            json.writeBooleanField("signIn", policy.showSignIn());
+            page.write(json);
             json.writeStringField("domain", domain.get());
             writeOthers(json, request);
         });
@@ -273,7 +335,7 @@ public final class JoinRoute implements JsonRoute {
      */
     private static HttpRouteResponse rateLimited(HttpRequest request, ErrorReferenceNumber number) {
         LOG.warn(
-                "join case={} peer={} refused: it has asked more often than the rate limit per address allows",
+                "join case={} peer={} refused: it has exceeded the rate limit of its network, or guessed at a passcode that others have guessed at too often",
                 number,
                 peer(request));
         return response(number, JoinRejection.TOO_OFTEN);

@@ -52,20 +52,25 @@ public final class PageRoute implements HttpRoute {
 
     @Override
     public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
+        return answer(request, request.path());
+    }
+
+    /** Answers a request with the page at another path. */
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request, String path) {
         if (!request.method().equals("GET") && !request.method().equals("HEAD")) {
             return HttpRoute.now(
                     HttpRouteResponse.refusal(HttpResponseStatus.METHOD_NOT_ALLOWED, "pages support only GET and HEAD")
                             .with(HttpHeaderNames.ALLOW, "GET, HEAD"));
         }
-        String page = page(request.path());
+        String page = page(path);
         if (page.equals(COMMANDS)) {
             return commands.get().thenApply(created -> created.answer(request));
         }
         PageFile file = files.at(page);
         if (file == null) {
-            throw new IllegalArgumentException(request.path() + " is not a page");
+            throw new IllegalArgumentException(path + " is not a page");
         }
-        if (!page.equals(JOIN)) {
+        if (!page.equals(JOIN) && !page.equals("/spaces")) {
             return HttpRoute.now(file.answer(request));
         }
         String scheme = request.secure() ? "wss://" : "ws://";

@@ -86,7 +86,10 @@ public enum ApiV1Operation {
 
     private static List<String> spaceFields(String... flags) {
         return Stream.concat(
-                        Arrays.stream(MeetingSpaceField.values()).map(MeetingSpaceField::apiName), Stream.of(flags))
+                        Arrays.stream(MeetingSpaceField.values())
+                                .filter(MeetingSpaceField::isInApiV1)
+                                .map(MeetingSpaceField::apiName),
+                        Stream.of(flags))
                 .toList();
     }
 

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,10 +25,16 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
+import org.trestle.xmpp.feature.calls.live.AdmissionGrants;
 import org.trestle.xmpp.feature.calls.live.AvailableCallBridge;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
 import org.trestle.xmpp.feature.calls.live.LiveCallStore;
+import org.trestle.xmpp.feature.calls.live.Seat;
+import org.trestle.xmpp.feature.calls.space.GuestPolicy;
+import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
+import org.trestle.xmpp.feature.calls.space.MeetingSpace;
 import org.trestle.xmpp.feature.calls.space.MeetingSpaceException;
+import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
 import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -52,6 +59,7 @@ final class CallBridgeRequestHandler {
     private static final Logger log = LoggerFactory.getLogger(CallBridgeRequestHandler.class);
     private static final Pattern WORD = Pattern.compile("[A-Za-z0-9_-]{1,64}");
     private static final Pattern CAPACITY = Pattern.compile("[1-9][0-9]?|" + LiveCall.MAX_MEMBERS);
+    private static final Pattern COUNT = Pattern.compile("[0-9]{1,3}");
     private static final Pattern TEXT = Pattern.compile("\\P{Cc}{1,1100}");
 
     private final Cluster cluster;
@@ -59,6 +67,7 @@ final class CallBridgeRequestHandler {
     private final ComponentNames components;
     private final MeetingSpaceStore spaces;
     private final LiveCallStore calls;
+    private final GuestPolicyStore policy;
 
     /**
      * The heartbeat timeout timer of each call bridge that sends its heartbeats to this node, by the bridge's domain.
@@ -70,6 +79,7 @@ final class CallBridgeRequestHandler {
         this.timers = services.timers();
         this.components = new ComponentNames(services.callBridges(), services.domains());
         this.spaces = new MeetingSpaceStore(cluster.tables(), random);
+        this.policy = new GuestPolicyStore(cluster.tables());
         this.calls = new LiveCallStore(cluster, timers::now, random);
     }
 
@@ -87,7 +97,7 @@ final class CallBridgeRequestHandler {
                     attribute(element, "media", WORD),
                     Integer.parseInt(attribute(element, "capacity", CAPACITY)));
             Set<String> running = new HashSet<>();
-            for (Element call : children(element, AvailableCallBridge.MAX_CALLS)) {
+            for (Element call : children(element, "call", AvailableCallBridge.MAX_CALLS)) {
                 running.add(attribute(call, "id", WORD));
             }
             expireUnlessRenewed(host);
@@ -148,9 +158,9 @@ final class CallBridgeRequestHandler {
             } else if (orphaned) {
                 changes.add(calls.ensureHosted(call));
             } else if (!running.contains(call.id())
-                    && !call.members().isEmpty()
+                    && !call.isEmpty()
                     && call.lastUsed().plus(REJOIN_GRACE).isBefore(now)) {
-                changes.add(calls.update(call, row -> row.equals(call) ? row.withMembers(List.of(), now) : row));
+                changes.add(calls.update(call, row -> row.equals(call) ? row.emptied(now) : row));
             }
         }
         // A change that fails is attempted again at the next heartbeat.
@@ -169,37 +179,105 @@ final class CallBridgeRequestHandler {
     private Element claims(String domain) {
         Element.Builder host = Element.of("host", CallsFeature.NAMESPACE)
                 .attribute("time", String.valueOf(timers.now().toEpochMilli()));
+        GuestPolicy rules = policy.get();
         for (LiveCall call : hostedBy(domain)) {
-            host.child(Element.of("call", CallsFeature.NAMESPACE)
-                    .attribute("id", call.id())
-                    .attribute("locked", String.valueOf(call.locked()))
-                    .attribute("members", String.valueOf(call.members().size()))
-                    .build());
+            MeetingSpace space = spaces.find(call.space());
+            if (space != null) {
+                host.child(claim(call, new AdmissionGrants(space, rules)).build());
+            }
         }
         return host.build();
     }
 
-    /** Records the participants of a call. */
+    private static Element.Builder claim(LiveCall call, AdmissionGrants grants) {
+        List<Seat> seats = call.seating().seats();
+        return Element.of("call", CallsFeature.NAMESPACE)
+                .attribute("id", call.id())
+                .attribute("locked", String.valueOf(call.locked()))
+                .attribute("members", String.valueOf(call.members().size()))
+                .attribute("waiting-room", String.valueOf(call.hasWaitingRoom(grants.space())))
+                .attribute("waiting", String.valueOf(call.seating().waiting()))
+                .attribute("seats", seats == null ? "unknown" : String.valueOf(seats.size()))
+                .attribute("grants", String.join(" ", grants.all()));
+    }
+
+    /**
+     * Answers with the rules, the seats and the invitation of one call. Unlike the answer to a heartbeat, it reflects
+     * every change that was committed before the request.
+     */
+    void state(IqRequest request) {
+        fromBridge(request, domain -> {
+            String spaceId = attribute(request.element(), "space", WORD);
+            calls.catchUp().whenComplete((done, failure) -> {
+                LiveCall call = calls.inSpace(spaceId);
+                MeetingSpace space = spaces.find(spaceId);
+                if (failure != null) {
+                    refuse(request, failure);
+                } else if (call == null
+                        || space == null
+                        || !call.id().equals(request.element().attribute("call"))
+                        || !call.bridge().equals(domain)) {
+                    request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "the call has ended or moved"));
+                } else {
+                    request.answer(state(call, new AdmissionGrants(space, policy.get())));
+                }
+            });
+        });
+    }
+
+    private static Element state(LiveCall call, AdmissionGrants grants) {
+        MeetingSpace space = grants.space();
+        boolean byCallId = grants.guestByCallId() != null && space.get(MeetingSpaceField.CALL_ID) != null;
+        Element.Builder claim = claim(call, grants)
+                .child(Element.of("invitation", CallsFeature.NAMESPACE)
+                        .attribute("name", space.displayName())
+                        .attribute("path", grants.link() == null ? null : space.linkPath())
+                        .attribute("call", byCallId ? space.get(MeetingSpaceField.CALL_ID) : null)
+                        .attribute("passcode", byCallId ? space.get(MeetingSpaceField.PASSCODE) : null)
+                        .build());
+        for (Seat seat : Objects.requireNonNullElse(call.seating().seats(), List.<Seat>of())) {
+            claim.child(seat.element(CallsFeature.NAMESPACE));
+        }
+        return Element.of("state", CallsFeature.NAMESPACE).child(claim.build()).build();
+    }
+
+    /** Records the participants and the seats of a call. */
     void report(IqRequest request) {
         fromBridge(request, domain -> {
+            Element report = request.element();
             List<LiveCall.Member> members = new ArrayList<>();
-            for (Element member : children(request.element(), LiveCall.MAX_MEMBERS)) {
+            for (Element member : children(report, "member", LiveCall.MAX_MEMBERS + 1)) {
                 members.add(new LiveCall.Member(
                         attribute(member, "account", TEXT),
                         attribute(member, "name", TEXT),
                         "true".equals(member.attribute("owner"))));
             }
-            update(request, domain, call -> call.withMembers(members, timers.now()));
+            Element list = report.child("seats", CallsFeature.NAMESPACE);
+            List<Seat> seats = list == null
+                    ? null
+                    : children(list, "seat", Seat.MAX_PER_CALL).stream()
+                            .map(Seat::of)
+                            .toList();
+            int waiting = list == null ? 0 : Integer.parseInt(attribute(list, "waiting", COUNT));
+            update(
+                    request,
+                    domain,
+                    call -> call.withMembers(members, timers.now())
+                            .withSeating(call.seating().withSeats(seats, waiting), timers.now()));
         });
     }
 
-    /** Records that the owner has locked or unlocked a call, or has removed an account from it. */
+    /** Records that a moderator has switched the lock or the waiting room of a call, or has removed an account from it. */
     void moderate(IqRequest request) {
         fromBridge(request, domain -> {
             Element element = request.element();
             if (element.attribute("remove") != null) {
                 String account = attribute(element, "remove", TEXT);
                 update(request, domain, call -> call.withRemoved(account));
+            } else if (element.attribute("waiting-room") != null) {
+                boolean on = attribute(element, "waiting-room", WORD).equals("true");
+                MeetingSpaceStore.requireUpgradedCluster(cluster.level(), "a waiting room");
+                update(request, domain, call -> call.withSeating(call.seating().withWaitingRoom(on), timers.now()));
             } else {
                 boolean locked = attribute(element, "locked", WORD).equals("true");
                 update(request, domain, call -> call.withLocked(locked));
@@ -246,7 +324,7 @@ final class CallBridgeRequestHandler {
         }
         try {
             handler.accept(from.domain());
-        } catch (MeetingSpaceException malformed) {
+        } catch (MeetingSpaceException | IllegalArgumentException malformed) {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, String.valueOf(malformed.getMessage())));
         }
     }
@@ -260,8 +338,10 @@ final class CallBridgeRequestHandler {
         return value;
     }
 
-    private static List<Element> children(Element element, int max) {
-        List<Element> children = element.children();
+    private static List<Element> children(Element element, String name, int max) {
+        List<Element> children = element.children().stream()
+                .filter(child -> child.is(name, CallsFeature.NAMESPACE))
+                .toList();
         if (children.size() > max) {
             throw new MeetingSpaceException(ErrorCategory.INVALID, "the request has more than " + max + " children");
         }

@@ -10,8 +10,8 @@ import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.stanza.Iq;
 
 /**
- * Serves the requests of the call bridges that host spaces (permanent call addresses), and issues the signed tickets
- * with which clients enter a call.
+ * Serves the requests of the call bridges that host spaces (permanent call addresses), issues the signed tickets
+ * with which clients enter a call, and lets users manage their own spaces.
  */
 public final class CallsFeature implements Feature {
     public static final String NAMESPACE = "urn:trestle:calls:0";
@@ -33,9 +33,14 @@ public final class CallsFeature implements Feature {
         SecureRandom random = new SecureRandom();
         CallBridgeRequestHandler hosts = new CallBridgeRequestHandler(services, random);
         context.iq(Iq.Type.SET, "host", NAMESPACE, IqHandlerScope.SERVER, hosts::heartbeat);
+        context.iq(Iq.Type.GET, "state", NAMESPACE, IqHandlerScope.SERVER, hosts::state);
         context.iq(Iq.Type.SET, "report", NAMESPACE, IqHandlerScope.SERVER, hosts::report);
         context.iq(Iq.Type.SET, "moderate", NAMESPACE, IqHandlerScope.SERVER, hosts::moderate);
         context.iq(Iq.Type.SET, "admit", NAMESPACE, IqHandlerScope.SERVER, new TicketRequestHandler(services, random));
         context.untilClosed(hosts::close);
+        OwnSpacesHandler own = new OwnSpacesHandler(services, random);
+        context.iq(Iq.Type.GET, "spaces", NAMESPACE, IqHandlerScope.SERVER, own::list);
+        context.iq(Iq.Type.SET, "space", NAMESPACE, IqHandlerScope.SERVER, own::change);
+        context.untilClosed(own::close);
     }
 }

@@ -1,13 +1,11 @@
 package org.trestle.xmpp.feature.calls;
 
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.attempts.AttemptLimits;
-import org.trestle.auth.attempts.LoginFailureRateLimit;
-import org.trestle.auth.attempts.LoginRateLimiter;
+import org.trestle.cluster.budget.KeyedRateLimiter;
+import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqHandler;
 import org.trestle.xmpp.feature.IqRequest;
@@ -27,29 +25,22 @@ import org.trestle.xmpp.xml.Element;
  */
 final class TicketRequestHandler implements IqHandler {
     private static final Logger log = LoggerFactory.getLogger(TicketRequestHandler.class);
-    private static final LoginFailureRateLimit WRONG_PER_ACCOUNT =
-            new LoginFailureRateLimit(20, Duration.ofSeconds(30));
-    private static final LoginFailureRateLimit TOTAL_PER_ACCOUNT =
-            new LoginFailureRateLimit(100, Duration.ofMillis(250));
-    private static final int MAX_TRACKED_ACCOUNTS = 50_000;
     private static final int MAX_VALUE_CHARS = 100;
+    private static final StanzaError RATE_LIMITED =
+            StanzaError.of(Condition.POLICY_VIOLATION, "too many attempts; wait a minute");
 
     private final FeatureServices services;
     private final CallAdmission admission;
-    private final LoginRateLimiter wrong;
-    private final LoginRateLimiter total;
+    private final KeyedRateLimiter requests;
+    private final KeyedRateLimiter guesses;
+    private final KeyedRateLimiter passcodes;
 
     TicketRequestHandler(FeatureServices services, SecureRandom random) {
         this.services = services;
         this.admission = new CallAdmission(services.cluster(), services.callBridges(), services.timers()::now, random);
-        this.wrong = perAccount(WRONG_PER_ACCOUNT, services);
-        this.total = perAccount(TOTAL_PER_ACCOUNT, services);
-    }
-
-    private static LoginRateLimiter perAccount(LoginFailureRateLimit rate, FeatureServices services) {
-        LoginFailureRateLimit unlimited = new LoginFailureRateLimit(Integer.MAX_VALUE, Duration.ofNanos(1));
-        return new LoginRateLimiter(
-                new AttemptLimits(unlimited, rate, unlimited, MAX_TRACKED_ACCOUNTS), services.timers()::nanos);
+        this.requests = new KeyedRateLimiter(LimitedRate.TICKET_REQUESTS, services.timers()::nanos);
+        this.guesses = new KeyedRateLimiter(LimitedRate.WRONG_CALL_CREDENTIALS, services.timers()::nanos);
+        this.passcodes = new KeyedRateLimiter(LimitedRate.WRONG_PASSCODES, services.timers()::nanos);
     }
 
     @Override
@@ -63,36 +54,49 @@ final class TicketRequestHandler implements IqHandler {
             return;
         }
         String account = from.bare().toString();
-        LoginRateLimiter.Attempt attempt = wrong.begin(null);
-        if (!total.begin(null).tryAcquire(account) || !attempt.tryAcquire(account)) {
-            request.refuse(StanzaError.of(Condition.POLICY_VIOLATION, "too many attempts; wait a minute"));
+        if (!requests.tryAcquire(account)) {
+            request.refuse(RATE_LIMITED);
             return;
         }
         if (ticket != null) {
-            // A renewal does not count as a failed attempt for the rate limit, because a ticket's signature cannot be
-            // guessed.
-            attempt.cancelled();
+            // A renewal does not count as a guess, because a ticket's signature cannot be guessed.
             admission.renew(ticket, account).thenAccept(result -> answer(request, result));
             return;
         }
         JoinCredentials credentials =
                 new JoinCredentials(value(request, "call"), value(request, "passcode"), value(request, "secret"));
         MeetingSpace space = admission.find(credentials);
+        // Other people's guesses at the passcode must not keep the owner out.
+        String target = space != null && space.isOwnedBy(account) ? null : credentials.passcodeTarget();
+        if (!guesses.tryAcquire(account)) {
+            request.refuse(RATE_LIMITED);
+            return;
+        }
+        if (target != null && !passcodes.tryAcquire(target)) {
+            guesses.refund(account, 1);
+            request.refuse(RATE_LIMITED);
+            return;
+        }
         String objection = space == null ? "no such space" : admission.objection(space, credentials, account);
         if (space == null || objection != null) {
             log.warn("join user={} refused: {}", account, objection);
             request.refuse(error(AdmissionResult.Reason.CREDENTIALS));
             return;
         }
-        attempt.cancelled();
-        admission.admit(space, account).thenAccept(result -> {
-            if (result instanceof AdmissionResult.Denied denied) {
-                log.warn("join user={} space={} refused: {}", account, space.joinId(), denied.detail());
-            } else {
-                log.info("join user={}: admitted to the space {}", account, space.joinId());
-            }
-            answer(request, result);
-        });
+        guesses.refund(account, 1);
+        if (target != null) {
+            passcodes.refund(target, 1);
+        }
+        admission
+                .admit(space, account, admission.grant(space, credentials, account), account)
+                .thenAccept(result -> {
+                    if (result instanceof AdmissionResult.Denied denied) {
+                        log.warn("join user={} space={} refused: {}", account, space.joinId(), denied.detail());
+                    } else {
+                        log.info("join user={}: admitted to the space {}", account, space.joinId());
+                    }
+                    answer(request, result);
+                });
     }
 
     /**
@@ -124,7 +128,7 @@ final class TicketRequestHandler implements IqHandler {
                 StanzaError.of(Condition.NOT_AUTHORIZED, "the call ID, the passcode or the ticket is wrong");
             case FULL -> StanzaError.of(Condition.RESOURCE_CONSTRAINT, "this call is full");
             case LOCKED -> StanzaError.of(Condition.NOT_ALLOWED, "this call is locked");
-            case REMOVED -> StanzaError.of(Condition.FORBIDDEN, "the owner has removed you from this call");
+            case REMOVED -> StanzaError.of(Condition.FORBIDDEN, "a moderator has removed you from this call");
             case ENDED -> StanzaError.of(Condition.GONE, "this call has ended");
             case UNAVAILABLE ->
                 StanzaError.of(Condition.RECIPIENT_UNAVAILABLE, "calls cannot be joined at the moment; try again");

@@ -8,11 +8,16 @@ import static org.trestle.node.bridge.call.ScriptedCall.condition;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket.Kind;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.xml.Element;
 
 final class CallStanzaHandlerTest {
     private static final String OFFER = "<jingle xmlns='urn:xmpp:jingle:1' action='session-initiate' sid='s'>"
@@ -130,6 +135,76 @@ final class CallStanzaHandlerTest {
     }
 
     @Test
+    void anErrorThatAnotherParticipantProvokesIsNoDeparture() {
+        call.join("owner");
+        call.join("bob");
+        call.advance(Duration.ofSeconds(21));
+        List<Stanza> pings = call.heartbeat();
+        for (String id : List.of("alive-1", Objects.requireNonNull(pings.get(1).id()))) {
+            Jid owner = Jid.of("call@cb1.example.com/owner");
+            Stanza request = call.receive(
+                            Iq.of(Iq.Type.SET, ScriptedCall.client("bob"), owner, id, Element.parse(OFFER)))
+                    .get(0);
+            assertEquals(
+                    List.of("owner to bob"),
+                    call.bounce(request).stream().map(ScriptedCall::route).toList());
+        }
+        assertEquals(2, call.chat("owner", "1", "still here").size());
+    }
+
+    @Test
+    void theChatOfOneCallCannotFillTheQueueThatAllCallsShare() {
+        for (int guest = 0; guest < 60; guest++) {
+            call.join("guest" + guest);
+            for (int i = 0; i < 38; i++) {
+                for (Stanza sent : call.chat("guest" + guest, "m" + i, "&".repeat(2000))) {
+                    call.backlogBytes += sent.payload().length;
+                }
+            }
+            if (guest >= 5) {
+                call.leave("guest" + (guest - 5));
+            }
+        }
+        assertTrue(call.backlogBytes > 1 << 20 && call.backlogBytes < 3 << 20, "queued bytes: " + call.backlogBytes);
+    }
+
+    @Test
+    void inABacklogACallKeepsASmallShare() {
+        call.join("owner");
+        call.join("bob");
+        call.backlogBytes = BridgeLimits.BACKLOG_BYTES + 1;
+        assertEquals("none", condition(call.iq("bob", "owner", OFFER)));
+        String large = OFFER.replace("<content name='0'>", "<content name='0'>" + " ".repeat(60_000));
+        assertEquals("policy-violation", condition(call.iq("bob", "owner", large)));
+        assertEquals("none", condition(call.chat("owner", "1", "hello")));
+    }
+
+    @Test
+    void oneNetworkCannotKeepOthersOutOfTheWaitingRoom() {
+        call.waitingRoom = true;
+        for (int i = 0; i < CallEntrance.MAX_WAITING; i++) {
+            assertEquals("none", condition(call.join("flood" + i)));
+        }
+        assertEquals("resource-constraint", condition(call.join("flood99")));
+        assertEquals(
+                List.of("flood49 to flood49", "bob to bob"),
+                call.join("bob").stream().map(ScriptedCall::route).toList());
+    }
+
+    @Test
+    void withAnOlderNodeTheParticipantsOfALockedCallStillReturn() {
+        call.olderNode = true;
+        call.heartbeat();
+        call.join("owner");
+        call.iq("owner", "", moderate("lock", ""));
+        call.heartbeat();
+        assertEquals("not-allowed", condition(call.join("dan")));
+        assertEquals("none", condition(call.presence("bob", "Bob", call.ticket("bob", Kind.REENTRY))));
+        call.leave("bob");
+        assertEquals("not-allowed", condition(call.presence("bob", "Bob", call.ticket("bob", Kind.REENTRY))));
+    }
+
+    @Test
     void outsidersCannotReachParticipants() {
         call.join("owner");
         assertEquals("not-acceptable", condition(call.iq("eve", "owner", OFFER)));
@@ -155,7 +230,7 @@ final class CallStanzaHandlerTest {
                 List.of("bob to bob"),
                 call.chat("bob", "1", "hello").stream().map(ScriptedCall::route).toList());
         assertEquals("bad-request", condition(call.chat("bob", "2", "x".repeat(CallStanzaHandler.MAX_CHAT_CHARS + 1))));
-        for (int i = 0; i < AccountRateLimiter.Limit.BROADCASTS.burst; i++) {
+        for (int i = 0; i < LimitedRate.CALL_BROADCASTS.limit().burst(); i++) {
             call.chat("bob", "flood" + i, "again");
         }
         assertEquals("policy-violation", condition(call.chat("bob", "3", "again")));
@@ -184,6 +259,7 @@ final class CallStanzaHandlerTest {
         call.join("owner");
         call.connected = false;
         assertEquals("resource-constraint", condition(call.iq("owner", "", moderate("lock", ""))));
+        call.connected = true;
         assertEquals("none", condition(call.join("dan")));
     }
 

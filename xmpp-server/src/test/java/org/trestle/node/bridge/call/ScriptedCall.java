@@ -25,7 +25,7 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * One call on a bridge whose server and clients the test plays. A user's name is also its nickname, and the user
+ * One call on a bridge whose server and clients the test plays. A user's name is also its nickname and, without digits, its network, and the user
  * {@code owner} owns the space. Each action returns the stanzas that the bridge sent in response.
  */
 final class ScriptedCall implements BridgeClusterLink {
@@ -36,6 +36,13 @@ final class ScriptedCall implements BridgeClusterLink {
 
     boolean connected = true;
     boolean claimed = true;
+    boolean waitingRoom;
+    long backlogBytes;
+
+    /** Whether the node runs a release that knows neither seats nor {@code <state/>}. */
+    boolean olderNode;
+
+    private boolean locked;
 
     private final List<Stanza> sent = new ArrayList<>();
     private final CallRegistry registry;
@@ -60,7 +67,7 @@ final class ScriptedCall implements BridgeClusterLink {
                 + Objects.requireNonNull(stanza.to()).local();
     }
 
-    private static Jid client(String user) {
+    static Jid client(String user) {
         return Jid.of(user + "@example.com/web");
     }
 
@@ -83,7 +90,9 @@ final class ScriptedCall implements BridgeClusterLink {
                         user,
                         user.equals("owner"),
                         now().plus(AdmissionTicket.LIFETIME),
-                        UUID.randomUUID().toString())
+                        UUID.randomUUID().toString(),
+                        "",
+                        user.replaceAll("[0-9]", ""))
                 .sign(SECRET);
     }
 
@@ -127,7 +136,7 @@ final class ScriptedCall implements BridgeClusterLink {
         return List.copyOf(sent);
     }
 
-    private List<Stanza> receive(Stanza stanza) {
+    List<Stanza> receive(Stanza stanza) {
         sent.clear();
         handler.handle(stanza);
         return List.copyOf(sent);
@@ -144,13 +153,26 @@ final class ScriptedCall implements BridgeClusterLink {
     }
 
     @Override
+    public long backlogBytes() {
+        return backlogBytes;
+    }
+
+    @Override
     public CompletionStage<Iq> ask(Jid from, Iq.Type type, Element request) {
         if (!connected) {
             return CompletableFuture.failedFuture(new IllegalStateException("no node is connected"));
         }
         instance = Objects.requireNonNullElse(request.attribute("instance"), instance);
-        Element claims = Element.parse("<host" + NS + " time='" + now().toEpochMilli() + "'>"
-                + (claimed ? "<call id='call' locked='false' members='0'/>" : "") + "</host>");
+        if (olderNode && (request.name().equals("state") || request.child("seats", CallsFeature.NAMESPACE) != null)) {
+            Element error =
+                    StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE).element();
+            return CompletableFuture.completedFuture(Iq.of(Iq.Type.ERROR, null, domain(), "1", error));
+        }
+        locked = request.attribute("locked") == null ? locked : "true".equals(request.attribute("locked"));
+        String more = olderNode ? "" : " waiting-room='" + waitingRoom + "' waiting='0' seats='0' grants=''";
+        Element claims = Element.parse("<" + request.name() + NS + " time='" + now().toEpochMilli() + "'>"
+                + (claimed ? "<call id='call' locked='" + locked + "' members='0'" + more + "/>" : "") + "</"
+                + request.name() + ">");
         return CompletableFuture.completedFuture(Iq.of(Iq.Type.RESULT, null, domain(), "1", claims));
     }
 }

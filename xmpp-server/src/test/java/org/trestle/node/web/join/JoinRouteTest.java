@@ -4,10 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.awt.image.BufferedImage;
+import java.io.ByteArrayOutputStream;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -16,6 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.imageio.ImageIO;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -26,10 +31,13 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.node.sessions.FakeNodeRpc;
 import org.trestle.node.web.TestHttpServer;
 import org.trestle.xmpp.feature.calls.SpaceFixture;
+import org.trestle.xmpp.feature.calls.space.JoinPageImage;
+import org.trestle.xmpp.feature.calls.space.JoinPageImageStore;
 import org.trestle.xmpp.feature.calls.space.MeetingSpace;
 import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
 import org.trestle.xmpp.jid.DomainJid;
@@ -77,6 +85,7 @@ final class JoinRouteTest {
         listener = new TestHttpServer(new JoinRoute(
                 search,
                 spaces.admission,
+                new JoinPageSettings(spaces.tables(), () -> "https://edge.example.com"),
                 () -> "example.com",
                 accounts,
                 new BrowserFailoverHosts(() -> List.of("xmpp2.example.com")),
@@ -161,13 +170,13 @@ final class JoinRouteTest {
             assertTrue(answer.body().matches(pattern), answer.body());
         }
         assertEquals(List.of(), accounts.list());
-        for (int i = 0; i < JoinRateLimiter.FAILED_PER_ADDRESS.failures() - 3; i++) {
+        for (int i = 0; i < LimitedRate.WRONG_CALL_CREDENTIALS.limit().burst() - 3; i++) {
             assertEquals(404, join("88412207", "x").statusCode());
         }
         int before = asked.size();
         assertEquals(429, join("88412207", "open").statusCode());
         assertEquals(before, asked.size());
-        nanos.addAndGet(JoinRateLimiter.FAILED_PER_ADDRESS.recovery().toNanos());
+        nanos.addAndGet(Duration.ofSeconds(30).toNanos());
         assertEquals(200, join("88412207", "open").statusCode());
     }
 
@@ -205,10 +214,66 @@ final class JoinRouteTest {
         spaces.connectHost("cb3");
         host = join -> refused(Condition.RECIPIENT_UNAVAILABLE);
         List<String> guesses = List.of("call=1000&passcode=1", "call=1000&secret=wrong", "call=1001");
-        for (int i = 0; i < JoinRateLimiter.FAILED_PER_ADDRESS.failures(); i++) {
+        for (int i = 0; i < LimitedRate.WRONG_CALL_CREDENTIALS.limit().burst(); i++) {
             assertEquals(503, listener.post("/api/join", guesses.get(i % 3)).statusCode());
         }
         assertEquals(429, join("1000", "2468").statusCode());
+    }
+
+    @Test
+    void aLookupNamesTheMeetingOnlyForAValidLinkAndCreatesNothing() throws Exception {
+        spaces.add(Map.of(
+                MeetingSpaceField.NAME,
+                "Board",
+                MeetingSpaceField.CALL_ID,
+                "1000",
+                MeetingSpaceField.SECRET,
+                "link-secret"));
+        for (int i = 0; i < 30; i++) {
+            String answer = listener.post("/api/join/lookup", "call=1000&secret=link-secret")
+                    .body();
+            assertTrue(answer.contains("\"name\":\"Board\""), answer);
+        }
+        assertEquals(400, listener.post("/api/join/lookup", "call=1000").statusCode());
+        for (int i = 0; i < LimitedRate.WRONG_CALL_CREDENTIALS.limit().burst(); i++) {
+            assertEquals(
+                    404,
+                    listener.post("/api/join/lookup", "call=100" + i % 2 + "&secret=wrong")
+                            .statusCode());
+        }
+        assertEquals(429, join("1000", "").statusCode());
+        assertEquals(List.of(), accounts.list());
+        assertEquals(List.of(), spaces.calls.list());
+    }
+
+    @Test
+    void thePolicyNamesThePicturesWhichAreServedOnlyAsImages() throws Exception {
+        assertTrue(listener.get("/api/join/policy")
+                .body()
+                .contains("\"origin\":\"https://edge.example.com\",\"spaces\":\"/spaces\",\"logo\":null"));
+        assertEquals(404, listener.get("/api/join/logo").statusCode());
+        JoinPageImageStore images = new JoinPageImageStore(spaces.tables());
+        ByteArrayOutputStream png = new ByteArrayOutputStream();
+        ImageIO.write(new BufferedImage(8, 8, BufferedImage.TYPE_INT_RGB), "png", png);
+        for (byte[] refused : List.of(
+                new byte[0],
+                "<svg xmlns='http://www.w3.org/2000/svg'/>".getBytes(StandardCharsets.UTF_8),
+                Arrays.copyOf(png.toByteArray(), 40),
+                Arrays.copyOf(png.toByteArray(), (100 << 10) + 1))) {
+            assertTrue(images.set(JoinPageImage.LOGO, refused)
+                    .toCompletableFuture()
+                    .isCompletedExceptionally());
+        }
+        SpaceFixture.await(images.set(JoinPageImage.LOGO, png.toByteArray()));
+
+        Matcher url = Pattern.compile("\"logo\":\"([^\"]+)\"")
+                .matcher(listener.get("/api/join/policy").body());
+        assertTrue(url.find());
+        HttpResponse<String> logo = listener.get(url.group(1));
+        assertEquals(List.of("image/png"), logo.headers().allValues("content-type"));
+        assertEquals(
+                List.of("public, max-age=31536000, immutable"), logo.headers().allValues("cache-control"));
+        assertEquals(new String(png.toByteArray(), StandardCharsets.UTF_8), logo.body());
     }
 
     @Test

@@ -56,6 +56,11 @@ final class CallAdmissionTest {
         return cluster.admission.objection(space, new JoinCredentials("1", passcode, secret), user) == null;
     }
 
+    private CompletionStage<AdmissionResult> admit(String account) {
+        String grant = cluster.admission.grant(space, new JoinCredentials("1", "", LINK), account);
+        return cluster.admission.admit(space, account, grant, account);
+    }
+
     private static Admitted admitted(CompletionStage<AdmissionResult> result) {
         return assertInstanceOf(Admitted.class, await(result));
     }
@@ -110,12 +115,12 @@ final class CallAdmissionTest {
 
     @Test
     void aLockedCallAdmitsOnlyTheOwnerAndItsParticipants() {
-        Admitted early = admitted(cluster.admission.admit(space, GUEST));
+        Admitted early = admitted(admit(GUEST));
         report(GUEST);
         await(cluster.calls.lock(call(), true));
-        assertEquals(Reason.LOCKED, denied(cluster.admission.admit(space, "guest2@example.com")));
+        assertEquals(Reason.LOCKED, denied(admit("guest2@example.com")));
         assertEquals(Reason.LOCKED, denied(cluster.admission.renew(early.ticket(), GUEST)));
-        admitted(cluster.admission.admit(space, OWNER));
+        admitted(admit(OWNER));
         assertEquals(
                 early.nickname(),
                 admitted(cluster.admission.renew(receipt(early), GUEST)).nickname());
@@ -123,7 +128,7 @@ final class CallAdmissionTest {
 
     @Test
     void aGuestWhoLeftBeforeTheLockCannotReturnUntilItIsLifted() {
-        String receipt = receipt(admitted(cluster.admission.admit(space, GUEST)));
+        String receipt = receipt(admitted(admit(GUEST)));
         report(OWNER, GUEST);
         report(OWNER);
         await(cluster.calls.lock(call(), true));
@@ -135,8 +140,8 @@ final class CallAdmissionTest {
     @Test
     void theParticipantsOfALockedCallReturnAfterTheBridgeHasRestarted() {
         String late = "guest2@example.com";
-        String receipt = receipt(admitted(cluster.admission.admit(space, GUEST)));
-        String lateReceipt = receipt(admitted(cluster.admission.admit(space, late)));
+        String receipt = receipt(admitted(admit(GUEST)));
+        String lateReceipt = receipt(admitted(admit(late)));
         report(GUEST);
         await(cluster.calls.lock(call(), true));
         report(GUEST, late);
@@ -148,34 +153,43 @@ final class CallAdmissionTest {
 
     @Test
     void aReceiptIsUselessToOthersAfterARemovalAndInALaterCall() {
-        String receipt = receipt(admitted(cluster.admission.admit(space, GUEST)));
+        String receipt = receipt(admitted(admit(GUEST)));
         assertEquals(Reason.CREDENTIALS, denied(cluster.admission.renew(receipt, "guest2@example.com")));
         await(cluster.calls.update(call(), call -> call.withRemoved(GUEST)));
         assertEquals(Reason.REMOVED, denied(cluster.admission.renew(receipt, GUEST)));
         await(cluster.calls.end(call()));
-        admitted(cluster.admission.admit(space, OWNER));
+        admitted(admit(OWNER));
         assertEquals(Reason.ENDED, denied(cluster.admission.renew(receipt, GUEST)));
     }
 
     @Test
     void anExpiredTicketIsNotRenewed() {
-        Admitted admitted = admitted(cluster.admission.admit(space, GUEST));
+        Admitted admitted = admitted(admit(GUEST));
         cluster.now = cluster.now.plus(AdmissionTicket.LIFETIME).plusSeconds(1);
         assertEquals(Reason.CREDENTIALS, denied(cluster.admission.renew(admitted.ticket(), GUEST)));
     }
 
     @Test
+    void renewingAnUnusedTicketDoesNotExtendIt() {
+        String ticket = admitted(admit(GUEST)).ticket();
+        cluster.now = cluster.now.plusSeconds(40);
+        String renewed = admitted(cluster.admission.renew(ticket, GUEST)).ticket();
+        cluster.now = cluster.now.plusSeconds(40);
+        assertEquals(Reason.CREDENTIALS, denied(cluster.admission.renew(renewed, GUEST)));
+    }
+
+    @Test
     void aFullCallStillAdmitsAReturningParticipant() {
-        String receipt = receipt(admitted(cluster.admission.admit(space, GUEST)));
+        String receipt = receipt(admitted(admit(GUEST)));
         LiveCall.Member member = new LiveCall.Member(GUEST, "Guest", false);
         await(cluster.calls.update(call(), call -> call.withMembers(Collections.nCopies(6, member), cluster.now)));
-        assertEquals(Reason.FULL, denied(cluster.admission.admit(space, "guest2@example.com")));
+        assertEquals(Reason.FULL, denied(admit("guest2@example.com")));
         admitted(cluster.admission.renew(receipt, GUEST));
     }
 
     @Test
     void aDamagedTicketNeverChangesItsMeaning() {
-        String text = admitted(cluster.admission.admit(space, GUEST)).ticket();
+        String text = admitted(admit(GUEST)).ticket();
         String secret = secretOf("cb1");
         AdmissionTicket original = AdmissionTicket.verify(text, name -> secret);
         assertNotNull(original);

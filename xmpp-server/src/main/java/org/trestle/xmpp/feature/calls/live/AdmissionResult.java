@@ -22,7 +22,7 @@ public sealed interface AdmissionResult {
 
     /** The reasons for a denial. A requester without valid credentials is only ever told {@link #CREDENTIALS}. */
     enum Reason {
-        /** The space does not exist, or the passcode, link or ticket is wrong. */
+        /** The space does not exist, or the passcode, link or ticket is wrong or has been revoked. */
         CREDENTIALS,
         FULL,
         LOCKED,

@@ -24,6 +24,9 @@ import org.trestle.cluster.api.VersionedEncoding;
  * @param nickname the resource of the participant's JID in the call
  * @param expires the time after which the bridge refuses the ticket
  * @param nonce a random value by which the bridge recognizes a second use
+ * @param grant the {@link AdmissionGrants grant} from which the admission came; empty if an earlier release signed the
+ *     ticket. This field and the next follow the others in the encoding, so that earlier releases ignore them
+ * @param network identifies the guest's network, or the signed-in user's account; the waiting room is shared by it
  */
 public record AdmissionTicket(
         Kind kind,
@@ -35,7 +38,9 @@ public record AdmissionTicket(
         String nickname,
         boolean owner,
         Instant expires,
-        String nonce) {
+        String nonce,
+        String grant,
+        String network) {
     public static final Duration LIFETIME = Duration.ofSeconds(60);
 
     private static final int MAX_CHARS = 4096;
@@ -46,7 +51,12 @@ public record AdmissionTicket(
     public enum Kind {
         /** Admits a new participant once, unless the call is locked. */
         ENTRY,
-        /** Admits a returning participant once, even to a locked call. */
+        /**
+         * Like {@link #ENTRY}, for a call with a waiting room. A bridge of an earlier release, which has no waiting room,
+         * does not know this kind and so refuses the ticket.
+         */
+        WAITING,
+        /** Returns a participant to its {@link Seat} once. Without a seat, the participant is a newcomer. */
         REENTRY,
         /**
          * Proves that a participant has entered the call. The bridge issues it. It cannot be used to enter, but the
@@ -55,13 +65,28 @@ public record AdmissionTicket(
         RECEIPT
     }
 
+    /** Creates a ticket as earlier releases issue it, without a grant. */
+    public AdmissionTicket(
+            Kind kind,
+            String space,
+            String call,
+            String bridge,
+            String instance,
+            String account,
+            String nickname,
+            boolean owner,
+            Instant expires,
+            String nonce) {
+        this(kind, space, call, bridge, instance, account, nickname, owner, expires, nonce, "", "");
+    }
+
     /**
      * Returns a copy of this ticket of the kind {@link Kind#RECEIPT}, with which the participant can later request
      * re-entry to the call.
      */
     public AdmissionTicket receipt() {
         return new AdmissionTicket(
-                Kind.RECEIPT, space, call, bridge, instance, account, nickname, owner, expires, nonce);
+                Kind.RECEIPT, space, call, bridge, instance, account, nickname, owner, expires, nonce, grant, network);
     }
 
     public String sign(String secret) {
@@ -72,6 +97,8 @@ public record AdmissionTicket(
             out.writeBoolean(owner);
             out.writeLong(expires.toEpochMilli());
             out.writeUTF(nonce);
+            out.writeUTF(grant);
+            out.writeUTF(network);
         });
         Base64.Encoder base64 = Base64.getUrlEncoder().withoutPadding();
         return base64.encodeToString(payload) + "." + base64.encodeToString(signature(payload, secret));
@@ -102,7 +129,9 @@ public record AdmissionTicket(
                             in.readUTF(),
                             in.readBoolean(),
                             Instant.ofEpochMilli(in.readLong()),
-                            in.readUTF()));
+                            in.readUTF(),
+                            in.available() == 0 ? "" : in.readUTF(),
+                            in.available() == 0 ? "" : in.readUTF()));
             String secret = secrets.apply(ticket.bridge());
             return secret != null && MessageDigest.isEqual(signature, signature(payload, secret)) ? ticket : null;
         } catch (IllegalArgumentException malformed) {

@@ -1,7 +1,9 @@
 package org.trestle.xmpp.feature.calls.live;
 
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +33,7 @@ public final class CallAdmission {
     private static final int NONCE_BYTES = 12;
     private static final int NICKNAME_BYTES = 8;
 
+    private final Cluster cluster;
     private final MeetingSpaceStore spaces;
     private final GuestPolicyStore policy;
     private final LiveCallStore calls;
@@ -45,6 +48,14 @@ public final class CallAdmission {
      * @param secret the secret from a join link
      */
     public record JoinCredentials(String id, String passcode, String secret) {
+        /**
+         * Returns the key under which a guess at a passcode is counted, or null if these credentials guess none. The key is
+         * the call ID whether or not a space has it, so that the limit does not reveal which spaces exist.
+         */
+        public @Nullable String passcodeTarget() {
+            return passcode.isEmpty() ? null : MeetingSpaceField.CALL_ID.normalize(id);
+        }
+
         @Override
         public String toString() {
             return "JoinCredentials[" + id + "]";
@@ -52,6 +63,7 @@ public final class CallAdmission {
     }
 
     public CallAdmission(Cluster cluster, CallBridges callBridges, InstantSource clock, SecureRandom random) {
+        this.cluster = cluster;
         this.spaces = new MeetingSpaceStore(cluster.tables(), random);
         this.policy = new GuestPolicyStore(cluster.tables());
         this.calls = new LiveCallStore(cluster, clock, random);
@@ -111,20 +123,55 @@ public final class CallAdmission {
     }
 
     /**
-     * Starts the space's call if necessary, and issues a ticket with which the account can enter it. The caller must
-     * have checked the credentials with {@link #objection}. An account that is admitted twice becomes two participants.
+     * Returns the {@link AdmissionGrants grant} that the credentials obtain. The caller must have checked them with
+     * {@link #objection}. If the policy has changed in between, the result is a grant that no space has.
      */
-    public CompletionStage<AdmissionResult> admit(MeetingSpace space, String account) {
-        String nickname = RandomIds.hex(random, NICKNAME_BYTES);
-        return calls.start(space.id())
-                .thenApply(call -> issue(space, call, account, nickname, Kind.ENTRY))
-                .exceptionally(CallAdmission::denial);
+    public String grant(MeetingSpace space, JoinCredentials credentials, @Nullable String user) {
+        AdmissionGrants grants = new AdmissionGrants(space, policy.get());
+        String grant;
+        if (user != null && space.isOwnedBy(user)) {
+            grant = grants.owner();
+        } else if (!credentials.secret().isEmpty()) {
+            grant = grants.link();
+        } else {
+            grant = user == null ? grants.guestByCallId() : grants.userByCallId();
+        }
+        return Objects.requireNonNullElse(grant, "revoked");
     }
 
     /**
-     * Exchanges an admission ticket for a new ticket to the same call. The new ticket is valid at the call bridge that
-     * now hosts the call. An expired ticket is refused, unless it is a {@link Kind#RECEIPT}, which proves that the
-     * participant has entered the call before.
+     * Starts the space's call if necessary, and issues a ticket with which the account can enter it. An account that is
+     * admitted twice becomes two participants.
+     *
+     * @param grant the result of {@link #grant}
+     * @param network the guest's network, or the account of a user who has signed in
+     */
+    public CompletionStage<AdmissionResult> admit(MeetingSpace space, String account, String grant, String network) {
+        Applicant applicant = new Applicant(account, RandomIds.hex(random, NICKNAME_BYTES), grant, network);
+        return calls.start(space.id())
+                .thenApply(call ->
+                        issue(space, call, applicant, false, clock.instant().plus(AdmissionTicket.LIFETIME)))
+                .exceptionally(CallAdmission::denial);
+    }
+
+    /** Records the grant of a new guest account, so that the account ends when the grant is revoked. */
+    public CompletionStage<?> recordGuest(String guest, MeetingSpace space, String grant) {
+        if (cluster.level() < Cluster.LEVEL_VERIFIED_DATA) {
+            return CompletableFuture.completedFuture(null); // A member does not know the table yet.
+        }
+        return new GuestAdmissionStore(cluster.tables()).add(guest, new GuestAdmissionStore.Origin(space.id(), grant));
+    }
+
+    /** Returns whether a newcomer to the space would have to wait for a moderator. */
+    public boolean hasWaitingRoom(MeetingSpace space) {
+        LiveCall call = calls.inSpace(space.id());
+        return call == null ? space.hasWaitingRoom() : call.hasWaitingRoom(space);
+    }
+
+    /**
+     * Exchanges a ticket for a new one to the same call, which is valid at the call bridge that now hosts the call. The
+     * new ticket expires with the old one, unless the old one is a {@link Kind#RECEIPT}. No ticket is renewed after its
+     * grant has been revoked.
      *
      * @param account the bare JID of the authenticated requester
      */
@@ -140,26 +187,51 @@ public final class CallAdmission {
         if (space == null || call == null || !call.id().equals(old.call())) {
             return CompletableFuture.completedFuture(new Denied(Reason.ENDED, "the call has ended"));
         }
-        Kind kind = old.kind() == Kind.ENTRY ? Kind.ENTRY : Kind.REENTRY;
+        String grant = renewedGrant(space, old);
+        if (grant == null) {
+            return CompletableFuture.completedFuture(
+                    new Denied(Reason.CREDENTIALS, "the link, passcode or policy of the admission has changed"));
+        }
+        Applicant applicant = new Applicant(account, old.nickname(), grant, old.network());
+        boolean returning = old.kind() == Kind.RECEIPT || old.kind() == Kind.REENTRY;
+        Instant expires = old.kind() == Kind.RECEIPT ? clock.instant().plus(AdmissionTicket.LIFETIME) : old.expires();
         return calls.ensureHosted(call)
-                .thenApply(hosted -> issue(space, hosted, account, old.nickname(), kind))
+                .thenApply(hosted -> issue(space, hosted, applicant, returning, expires))
                 .exceptionally(CallAdmission::denial);
     }
 
-    private AdmissionResult issue(MeetingSpace space, LiveCall call, String account, String nickname, Kind kind) {
+    /** Returns the grant of the ticket that replaces {@code old}, or null if the admission has been revoked. */
+    private @Nullable String renewedGrant(MeetingSpace space, AdmissionTicket old) {
+        AdmissionGrants grants = new AdmissionGrants(space, policy.get());
+        if (space.isOwnedBy(old.account())) {
+            return grants.owner();
+        }
+        boolean valid =
+                old.grant().isEmpty() ? space.admitsNonMembers() : grants.all().contains(old.grant());
+        return valid ? old.grant() : null;
+    }
+
+    private record Applicant(String account, String nickname, String grant, String network) {}
+
+    /** Issues a ticket unless the bridge would certainly refuse it. The bridge, which knows the seats, has the last word. */
+    private AdmissionResult issue(
+            MeetingSpace space, LiveCall call, Applicant applicant, boolean returning, Instant expires) {
         AvailableCallBridge host = calls.hosts().available(call.bridge());
         String secret = host == null ? null : secretOf(host.name());
         if (host == null || secret == null) {
             return new Denied(Reason.UNAVAILABLE, "the call bridge " + call.bridge() + " has just disconnected");
         }
+        String account = applicant.account();
         boolean owner = space.isOwnedBy(account);
         if (!owner && call.removed().contains(account)) {
-            return new Denied(Reason.REMOVED, "the owner has removed " + account + " from the call");
+            return new Denied(Reason.REMOVED, "a moderator has removed " + account + " from the call");
         }
-        if (!owner && (kind == Kind.ENTRY ? call.locked() : !call.admitsReturnOf(account))) {
+        boolean seated = returning && (call.seating().hasSeat(applicant.nickname()) || call.admitsReturnOf(account));
+        if (!owner && call.locked() && !seated) {
             return new Denied(Reason.LOCKED, "the call is locked");
         }
-        if (kind == Kind.ENTRY && call.members().size() >= host.capacity()) {
+        Kind kind = returning ? Kind.REENTRY : !owner && call.hasWaitingRoom(space) ? Kind.WAITING : Kind.ENTRY;
+        if (!owner && kind == Kind.ENTRY && call.members().size() >= host.capacity()) {
             return new Denied(
                     Reason.FULL, "the call is full; " + host.domain() + " hosts " + host.capacity() + " participants");
         }
@@ -170,11 +242,14 @@ public final class CallAdmission {
                 host.name(),
                 host.instance(),
                 account,
-                nickname,
+                applicant.nickname(),
                 owner,
-                clock.instant().plus(AdmissionTicket.LIFETIME),
-                RandomIds.hex(random, NONCE_BYTES));
-        return new Admitted(call.jid(), space.displayName(), host.instance(), nickname, ticket.sign(secret));
+                expires,
+                RandomIds.hex(random, NONCE_BYTES),
+                applicant.grant(),
+                applicant.network());
+        return new Admitted(
+                call.jid(), space.displayName(), host.instance(), applicant.nickname(), ticket.sign(secret));
     }
 
     private @Nullable String secretOf(String name) {

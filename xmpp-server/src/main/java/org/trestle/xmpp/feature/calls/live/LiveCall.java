@@ -5,8 +5,10 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.xmpp.feature.calls.space.MeetingSpace;
 
 /**
  * The replicated record of the call that is running in a space. It also assigns the call to exactly one call bridge.
@@ -22,6 +24,7 @@ import org.trestle.cluster.api.VersionedEncoding;
  * @param presentAtLock the accounts that were in the call when it was locked; empty if it is not locked.
  *     {@code members} cannot serve this purpose, because it is incomplete while the participants rejoin after a
  *     failure.
+ * @param seating the admissions, which follow the other fields in the encoding so that earlier releases ignore them
  */
 public record LiveCall(
         String id,
@@ -33,8 +36,9 @@ public record LiveCall(
         int peak,
         List<Member> members,
         List<String> removed,
-        List<String> presentAtLock) {
-    /** The maximum number of participants that a bridge may report. */
+        List<String> presentAtLock,
+        Seating seating) {
+    /** The highest capacity that a bridge may announce. The owner can enter a full call as one more participant. */
     public static final int MAX_MEMBERS = 100;
 
     private static final int MAX_REMOVED = 100;
@@ -68,7 +72,7 @@ public record LiveCall(
             return this;
         }
         List<String> present = value ? withAccountsOf(members) : List.of();
-        return new LiveCall(id, space, bridge, started, lastUsed, value, peak, members, removed, present);
+        return new LiveCall(id, space, bridge, started, lastUsed, value, peak, members, removed, present, seating);
     }
 
     /**
@@ -82,7 +86,7 @@ public record LiveCall(
     private List<String> withAccountsOf(List<Member> present) {
         return Stream.concat(presentAtLock.stream(), present.stream().map(Member::account))
                 .distinct()
-                .limit(MAX_MEMBERS)
+                .limit(MAX_MEMBERS + 1)
                 .toList();
     }
 
@@ -94,7 +98,37 @@ public record LiveCall(
         // participant who entered just before the call was locked, but was reported only afterwards.
         List<String> present = locked ? withAccountsOf(value) : List.of();
         return new LiveCall(
-                id, space, bridge, started, now, locked, Math.max(peak, value.size()), value, removed, present);
+                id,
+                space,
+                bridge,
+                started,
+                now,
+                locked,
+                Math.max(peak, value.size()),
+                value,
+                removed,
+                present,
+                seating);
+    }
+
+    public LiveCall withSeating(Seating value, Instant now) {
+        Instant used = value.waiting() == seating.waiting() ? lastUsed : now;
+        return new LiveCall(id, space, bridge, started, used, locked, peak, members, removed, presentAtLock, value);
+    }
+
+    /** Returns whether nobody is in the call or in its waiting room. */
+    public boolean isEmpty() {
+        return members.isEmpty() && seating.waiting() == 0;
+    }
+
+    /** Returns this call without anybody in it. The seats remain, so that their holders can return. */
+    public LiveCall emptied(Instant now) {
+        return withMembers(List.of(), now).withSeating(seating.withSeats(seating.seats(), 0), now);
+    }
+
+    /** Returns whether newcomers wait until a moderator admits them. */
+    public boolean hasWaitingRoom(MeetingSpace ownSpace) {
+        return Objects.requireNonNullElse(seating.waitingRoom(), ownSpace.hasWaitingRoom());
     }
 
     public LiveCall withRemoved(String account) {
@@ -103,11 +137,11 @@ public record LiveCall(
         }
         List<String> more = new ArrayList<>(removed.subList(removed.size() < MAX_REMOVED ? 0 : 1, removed.size()));
         more.add(account);
-        return new LiveCall(id, space, bridge, started, lastUsed, locked, peak, members, more, presentAtLock);
+        return new LiveCall(id, space, bridge, started, lastUsed, locked, peak, members, more, presentAtLock, seating);
     }
 
     LiveCall hostedBy(String domain, Instant now) {
-        return new LiveCall(id, space, domain, started, now, locked, peak, members, removed, presentAtLock);
+        return new LiveCall(id, space, domain, started, now, locked, peak, members, removed, presentAtLock, seating);
     }
 
     byte[] encode() {
@@ -131,6 +165,7 @@ public record LiveCall(
                     out.writeUTF(account);
                 }
             }
+            seating.write(out);
         });
     }
 
@@ -147,10 +182,11 @@ public record LiveCall(
                         in.readInt(),
                         list(in, each -> new Member(each.readUTF(), each.readUTF(), each.readBoolean())),
                         list(in, each -> each.readUTF()),
-                        list(in, each -> each.readUTF())));
+                        list(in, each -> each.readUTF()),
+                        in.available() == 0 ? Seating.UNKNOWN : Seating.read(in)));
     }
 
-    private static <T> List<T> list(DataInputStream in, VersionedEncoding.Reader<T> element) throws IOException {
+    static <T> List<T> list(DataInputStream in, VersionedEncoding.Reader<T> element) throws IOException {
         List<T> all = new ArrayList<>();
         for (int left = in.readInt(); left > 0; left--) {
             all.add(element.read(in));

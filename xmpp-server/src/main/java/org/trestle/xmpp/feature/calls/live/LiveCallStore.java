@@ -99,7 +99,8 @@ public final class LiveCallStore {
                                     0,
                                     List.of(),
                                     List.of(),
-                                    List.of())
+                                    List.of(),
+                                    Seating.EMPTY)
                             : hosted(call);
                 })
                 .thenApply(Objects::requireNonNull);
@@ -118,7 +119,7 @@ public final class LiveCallStore {
         if (hosts.available(call.bridge()) == null) {
             return call.hostedBy(leastBusyHost(), now);
         }
-        return call.members().isEmpty() && call.lastUsed().plus(TOUCH_INTERVAL).isBefore(now)
+        return call.isEmpty() && call.lastUsed().plus(TOUCH_INTERVAL).isBefore(now)
                 ? call.hostedBy(call.bridge(), now)
                 : call;
     }
@@ -160,7 +161,7 @@ public final class LiveCallStore {
     }
 
     public boolean isIdle(LiveCall call) {
-        return call.members().isEmpty() && call.lastUsed().plus(EMPTY_TIMEOUT).isBefore(clock.instant());
+        return call.isEmpty() && call.lastUsed().plus(EMPTY_TIMEOUT).isBefore(clock.instant());
     }
 
     private CompletionStage<Void> endIf(LiveCall call, Predicate<LiveCall> condition) {

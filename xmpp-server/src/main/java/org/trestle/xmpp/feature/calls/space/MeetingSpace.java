@@ -46,6 +46,15 @@ public record MeetingSpace(String id, Map<MeetingSpaceField, String> values) {
         return !"false".equals(get(MeetingSpaceField.NON_MEMBER_ACCESS));
     }
 
+    public boolean hasWaitingRoom() {
+        return "true".equals(get(MeetingSpaceField.WAITING_ROOM));
+    }
+
+    /** Returns the join link without its origin. It contains the secret. */
+    public String linkPath() {
+        return "/join/" + joinId() + "?secret=" + get(MeetingSpaceField.SECRET);
+    }
+
     public boolean isOwnedBy(String account) {
         return account.equals(get(MeetingSpaceField.OWNER_JID));
     }

@@ -24,6 +24,10 @@ public enum MeetingSpaceField {
     /** Whether users other than the owner may join. If the value is {@code false}, only the owner may. */
     NON_MEMBER_ACCESS("nonMemberAccess", "guest access"),
     OWNER_JID("ownerJid", "owner"),
+    /** Whether newcomers wait until a moderator admits them. */
+    WAITING_ROOM("waitingRoom", "waiting room"),
+    /** Whether the owner has created the space, which is then deleted with the owner's account. */
+    PERSONAL("personal", "personal space"),
     /** Stored only for compatibility with scripts written for Cisco Meeting Server; it has no effect. */
     CDR_TAG("cdrTag", "CDR tag"),
     /** Stored only for compatibility with scripts written for Cisco Meeting Server; it has no effect. */
@@ -46,6 +50,11 @@ public enum MeetingSpaceField {
 
     public String apiName() {
         return apiName;
+    }
+
+    /** Returns whether {@code /api/v1/coSpaces} has this field. */
+    public boolean isInApiV1() {
+        return this != WAITING_ROOM && this != PERSONAL;
     }
 
     String label() {
@@ -72,7 +81,8 @@ public enum MeetingSpaceField {
             case CALL_ID ->
                 WHITE_SPACE.matcher(asciiDigits(typed)).replaceAll("").toLowerCase(Locale.ROOT);
             case PASSCODE -> asciiDigits(typed).strip();
-            case URI, SECONDARY_URI, NON_MEMBER_ACCESS -> typed.strip().toLowerCase(Locale.ROOT);
+            case URI, SECONDARY_URI, NON_MEMBER_ACCESS, WAITING_ROOM ->
+                typed.strip().toLowerCase(Locale.ROOT);
             default -> typed.strip();
         };
     }
@@ -112,7 +122,8 @@ public enum MeetingSpaceField {
                         value,
                         SECRET_FORMAT.matcher(value).matches(),
                         "8 to 100 ASCII letters, digits, dots, hyphens or underscores");
-            case NON_MEMBER_ACCESS -> require(value, value.equals("true") || value.equals("false"), "true or false");
+            case NON_MEMBER_ACCESS, WAITING_ROOM, PERSONAL ->
+                require(value, value.equals("true") || value.equals("false"), "true or false");
             case OWNER_JID -> {
                 Jid owner = Jid.parse(value);
                 yield require(String.valueOf(owner), owner instanceof BareJid, "a JID such as alice@example.com");

@@ -18,6 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableDataException;
@@ -30,9 +32,9 @@ import org.trestle.cluster.api.VersionedEncoding;
  */
 public final class MeetingSpaceStore {
     public static final int MAX_SPACES = 20_000;
+    static final String TABLE = "spaces";
 
     private static final Logger log = LoggerFactory.getLogger(MeetingSpaceStore.class);
-    private static final String TABLE = "spaces";
     private static final String INDEX = "space-addresses";
     private static final String USERS = "users";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
@@ -51,9 +53,34 @@ public final class MeetingSpaceStore {
         public static final Generate NOTHING = new Generate(false, false);
     }
 
+    /** A caller's own condition for a write. It runs for each attempt, and may add conditional rows to the change. */
+    interface Guard {
+        Guard NONE = (space, change) -> {};
+
+        /**
+         * @param space the space before the write
+         * @throws MeetingSpaceException to refuse the write
+         */
+        void check(MeetingSpace space, Change.Builder change);
+    }
+
     public MeetingSpaceStore(Tables tables, SecureRandom random) {
         this.tables = tables;
         this.random = random;
+    }
+
+    /**
+     * Refuses a setting that a node of an earlier release would ignore.
+     *
+     * @param level the cluster's feature level
+     * @param setting names the setting in the error message
+     */
+    public static void requireUpgradedCluster(int level, String setting) {
+        if (level < Cluster.LEVEL_VERIFIED_DATA) {
+            throw new MeetingSpaceException(
+                    ErrorCategory.CONFLICT,
+                    setting + " needs this release on every node; finish the upgrade first (\"xmpp cluster status\")");
+        }
     }
 
     /** Returns all spaces, ordered by name. */
@@ -63,6 +90,11 @@ public final class MeetingSpaceStore {
                 .filter(Objects::nonNull)
                 .sorted(Comparator.comparing(MeetingSpace::displayName, String.CASE_INSENSITIVE_ORDER))
                 .toList();
+    }
+
+    /** Runs the listener on the apply thread after each change. It must not block. */
+    public ListenerRegistration onChanged(Runnable listener) {
+        return tables.watch(TABLE, (before, after) -> listener.run());
     }
 
     public boolean isEmpty() {
@@ -90,38 +122,53 @@ public final class MeetingSpaceStore {
 
     /** Adds a space. No field is mandatory, and a link secret is generated unless one is given. */
     public CompletionStage<MeetingSpace> add(Map<MeetingSpaceField, String> values, Generate generate) {
+        return add(values, generate, Guard.NONE);
+    }
+
+    CompletionStage<MeetingSpace> add(Map<MeetingSpaceField, String> values, Generate generate, Guard guard) {
         return retrying(1, () -> {
             if (tables.image().size(TABLE) >= MAX_SPACES) {
                 throw new MeetingSpaceException(
                         ErrorCategory.CONFLICT,
                         "there are " + MAX_SPACES + " spaces, which is the limit; delete one first");
             }
-            return write(new MeetingSpace(RandomIds.uuid(random), Map.of()), Change.ABSENT, values, generate);
+            return write(new MeetingSpace(RandomIds.uuid(random), Map.of()), Change.ABSENT, values, generate, guard);
         });
     }
 
     /** Updates a space. An empty value unsets a field, and fields that are not mentioned are unchanged. */
     public CompletionStage<MeetingSpace> change(String id, Map<MeetingSpaceField, String> changes, Generate generate) {
+        return change(id, changes, generate, Guard.NONE);
+    }
+
+    CompletionStage<MeetingSpace> change(
+            String id, Map<MeetingSpaceField, String> changes, Generate generate, Guard guard) {
         return retrying(1, () -> {
             Row row = existing(id);
-            return write(readable(row), row.version(), changes, generate);
+            return write(readable(row), row.version(), changes, generate, guard);
         });
     }
 
     /** Deletes a space. If a call is running in the space, the call ends at the next heartbeat of its call bridge. */
     public CompletionStage<MeetingSpace> delete(String id) {
-        return retrying(1, () -> {
-            Row row = existing(id);
-            MeetingSpace space = readable(row);
-            Change.Builder change = Change.of().delete(TABLE, id, row.version());
-            indexKeys(space).keySet().forEach(key -> change.delete(INDEX, key));
-            return new Write(space, change.build());
-        });
+        return delete(id, Guard.NONE);
+    }
+
+    CompletionStage<MeetingSpace> delete(String id, Guard guard) {
+        return retrying(1, () -> deletion(existing(id), guard));
+    }
+
+    private static Write deletion(Row row, Guard guard) {
+        MeetingSpace space = readable(row);
+        Change.Builder change = Change.of().delete(TABLE, space.id(), row.version());
+        guard.check(space, change);
+        indexKeys(space).keySet().forEach(key -> change.delete(INDEX, key));
+        return new Write(space, change.build());
     }
 
     /**
      * Unsets the owner of each space whose owner is a deleted account, so that a later account with the same name does
-     * not inherit the space.
+     * not inherit the space. A space that the account has created itself is deleted.
      */
     public CompletionStage<Void> removeOwners(Predicate<String> deleted) {
         List<CompletableFuture<?>> changes = new ArrayList<>();
@@ -131,10 +178,13 @@ public final class MeetingSpaceStore {
                     changes.add(retrying(1, () -> {
                                 Row row = existing(listed.id());
                                 MeetingSpace space = readable(row);
+                                if (hasDeletedOwner(space, deleted) && space.get(MeetingSpaceField.PERSONAL) != null) {
+                                    return deletion(row, Guard.NONE);
+                                }
                                 Map<MeetingSpaceField, String> unset = hasDeletedOwner(space, deleted)
                                         ? Map.of(MeetingSpaceField.OWNER_JID, "")
                                         : Map.of();
-                                return write(space, row.version(), unset, Generate.NOTHING);
+                                return write(space, row.version(), unset, Generate.NOTHING, Guard.NONE);
                             })
                             .toCompletableFuture());
                 }
@@ -168,7 +218,10 @@ public final class MeetingSpaceStore {
         });
     }
 
-    private Write write(MeetingSpace before, long version, Map<MeetingSpaceField, String> changes, Generate generate) {
+    private Write write(
+            MeetingSpace before, long version, Map<MeetingSpaceField, String> changes, Generate generate, Guard guard) {
+        Change.Builder change = Change.of();
+        guard.check(before, change);
         Map<MeetingSpaceField, String> values = new EnumMap<>(MeetingSpaceField.class);
         values.putAll(before.values());
         changes.forEach((field, typed) -> values.put(field, field.validate(typed)));
@@ -179,6 +232,17 @@ public final class MeetingSpaceStore {
                     ErrorCategory.INVALID,
                     MeetingSpaceField.OWNER_JID.apiName(),
                     "the owner " + owner + " has no account; add it with \"xmpp user add " + owner + "\"");
+        }
+        if (owner == null
+                && changes.containsKey(MeetingSpaceField.WAITING_ROOM)
+                && "true".equals(values.get(MeetingSpaceField.WAITING_ROOM))) {
+            throw new MeetingSpaceException(
+                    ErrorCategory.INVALID,
+                    MeetingSpaceField.WAITING_ROOM.apiName(),
+                    "a waiting room needs an owner, who admits the guests; add --owner JID; nothing was changed");
+        }
+        if (!Objects.equals(owner, before.get(MeetingSpaceField.OWNER_JID)) && version != Change.ABSENT) {
+            values.remove(MeetingSpaceField.PERSONAL);
         }
         if (generate.callIdIfMissing()) {
             values.computeIfAbsent(MeetingSpaceField.CALL_ID, field -> unusedCallId());
@@ -191,7 +255,7 @@ public final class MeetingSpaceStore {
                     Base64.getUrlEncoder().withoutPadding().encodeToString(secret));
         }
         MeetingSpace after = new MeetingSpace(before.id(), values);
-        Change.Builder change = Change.of().put(TABLE, after.id(), encode(after), version);
+        change.put(TABLE, after.id(), encode(after), version);
         updateIndex(change, before, after);
         return new Write(after, change.build());
     }
@@ -246,9 +310,13 @@ public final class MeetingSpaceStore {
     private Row existing(String id) {
         Row row = tables.get(TABLE, id);
         if (row == null) {
-            throw new MeetingSpaceException(ErrorCategory.MISSING, "there is no space with this ID");
+            throw missing();
         }
         return row;
+    }
+
+    static MeetingSpaceException missing() {
+        return new MeetingSpaceException(ErrorCategory.MISSING, "there is no space with this ID");
     }
 
     private static MeetingSpace readable(Row row) {
@@ -271,7 +339,7 @@ public final class MeetingSpaceStore {
     }
 
     /** Decodes a row and ignores fields that only a later version knows. */
-    private static @Nullable MeetingSpace decode(@Nullable Row row) {
+    static @Nullable MeetingSpace decode(@Nullable Row row) {
         if (row == null) {
             return null;
         }

@@ -1,0 +1,100 @@
+// The fields and dialogs of the page for spaces.
+import {el, fill} from '../shared/dom.js';
+import {t} from '../shared/i18n.js';
+import {problemOf} from './requests.js';
+
+/** @typedef {(attributes: Record<string, string>) => Promise<void>} Change sends a request, and rejects if the server refuses it */
+/** @typedef {import('./requests.js').Space} Space */
+
+/**
+ * @param {HTMLInputElement} input
+ * @param {string} label
+ * @param {string} [hint]
+ */
+export function field(input, label, hint) {
+  if (hint) input.setAttribute('aria-describedby', `${input.id}-hint`);
+  const parts = [el('label', {for: input.id}, label), input];
+  return el('div', {class: input.type === 'checkbox' ? 'check' : 'field'}, ...(input.type === 'checkbox' ? parts.reverse() : parts),
+    hint && el('span', {class: 'hint', id: `${input.id}-hint`}, hint));
+}
+
+/**
+ * Creates a form that cannot be submitted twice at once, and that shows why its action has failed.
+ * @param {HTMLElement[]} content
+ * @param {HTMLElement[]} buttons the first submits the form
+ * @param {() => Promise<string | undefined>} action resolves to the text of a problem, if there is one
+ */
+export function form(content, buttons, action) {
+  const problem = el('p', {class: 'problem', role: 'alert'});
+  let busy = false;
+  return el('form', {onsubmit: async (/** @type {SubmitEvent} */ event) => {
+    event.preventDefault();
+    if (busy) return;
+    busy = true;
+    buttons[0].setAttribute('aria-disabled', 'true');
+    fill(problem);
+    fill(problem, await action());
+    buttons[0].removeAttribute('aria-disabled');
+    busy = false;
+  }}, ...content, problem, el('div', {class: 'actions'}, ...buttons));
+}
+
+/**
+ * Shows a modal dialog, which stays open with its input until the action has succeeded.
+ * @param {string} title
+ * @param {HTMLElement[]} content
+ * @param {HTMLElement} submit
+ * @param {() => Promise<void>} action
+ */
+function showDialog(title, content, submit, action) {
+  const opener = document.activeElement?.id ?? '';
+  const dialog = el('dialog', {class: 'dialog', 'aria-labelledby': 'dialog-title', onclose: () => {
+    dialog.remove();
+    // The list has been drawn again, so the browser cannot restore the focus itself.
+    (document.getElementById(opener) ?? document.querySelector('h1'))?.focus();
+  }});
+  const cancel = el('button', {class: 'button', type: 'button', autofocus: submit.classList.contains('danger'), onclick: () => dialog.close()}, t('cancel'));
+  dialog.append(form([el('h2', {id: 'dialog-title'}, title), ...content], [submit, cancel],
+    () => action().then(() => { dialog.close(); return undefined; }, (failure) => t(problemOf(failure)))));
+  document.body.append(dialog);
+  dialog.showModal();
+}
+
+/**
+ * @param {Space | null} space null for a new space
+ * @param {Change} change
+ */
+export function editSpace(space, change) {
+  const name = el('input', {id: 'name', required: true, maxlength: '200', pattern: '.*\\S.*', dir: 'auto', autocomplete: 'off', value: space?.name});
+  const passcode = el('input', {id: 'passcode', maxlength: '100', autocomplete: 'off', spellcheck: 'false', value: space?.passcode});
+  const guests = el('input', {id: 'guests', type: 'checkbox', checked: space?.guests ?? true});
+  const waitingRoom = el('input', {id: 'waiting-room', type: 'checkbox', checked: space?.waitingRoom ?? true});
+  const values = () => ({name: name.value, passcode: passcode.value, guests: String(guests.checked), 'waiting-room': String(waitingRoom.checked)});
+  /** @type {Record<string, string>} */
+  const before = values();
+  // Only changed fields are sent, so that a change from another tab or by the operator is not undone.
+  const changed = () => Object.fromEntries(Object.entries(values()).filter(([key, value]) => value !== before[key]));
+  showDialog(t(space ? 'edit.title' : 'add'), [
+    field(name, t('name')), field(passcode, t('passcode'), t(space ? 'passcode.hint.change' : 'passcode.hint')),
+    field(guests, t('guests'), t('guests.hint')), field(waitingRoom, t('waiting-room'), t('waiting-room.hint'))],
+  el('button', {class: 'button main'}, t(space ? 'save' : 'create')),
+  () => change(space ? {action: 'set', id: space.id, ...changed()} : {action: 'add', ...values()}));
+}
+
+/**
+ * @param {Space} space
+ * @param {Change} change
+ */
+export function replaceLink(space, change) {
+  showDialog(t('new-link.title', {name: space.name}), [el('p', {}, t('new-link.why'))], el('button', {class: 'button danger'}, t('new-link')),
+    () => change({action: 'set', id: space.id, 'new-link': 'true'}));
+}
+
+/**
+ * @param {Space} space
+ * @param {Change} change
+ */
+export function deleteSpace(space, change) {
+  showDialog(t('delete.title', {name: space.name}), [el('p', {}, t('delete.why'))], el('button', {class: 'button danger'}, t('delete')),
+    () => change({action: 'del', id: space.id}));
+}

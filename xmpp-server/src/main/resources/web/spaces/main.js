@@ -1,0 +1,145 @@
+// The page at /spaces, on which a user signs in and manages the spaces that the account owns.
+import {Client} from '../guest/client.js';
+import {XmppError} from '../guest/xmpp.js';
+import {brand, copyableText, emptyState, statusBadge, toast} from '../shared/components.js';
+import {byId, el, fill, fillIfChanged} from '../shared/dom.js';
+import {loadTexts, t} from '../shared/i18n.js';
+import {deleteSpace, editSpace, field, form, replaceLink} from './forms.js';
+import {changeSpace, listSpaces, problemOf} from './requests.js';
+
+/**
+ * @typedef {import('./requests.js').Space} Space
+ * @typedef {import('./requests.js').SpaceList} SpaceList
+ * @typedef {{domain: string, others: string[], origin?: string | null, logo?: string | null}} Policy the response of /api/join/policy
+ */
+
+/** The interval at which the numbers of participants and waiting guests are updated. */
+const REFRESH_MILLIS = 5_000;
+
+const page = byId('page');
+
+/** @param {...HTMLElement} actions */
+const header = (...actions) => el('header', {class: 'top'},
+  policy.logo ? el('a', {href: '/join'}, el('img', {src: policy.logo, alt: t('join-call')})) : brand('/join'), el('div', {class: 'actions'}, ...actions));
+
+/** @param {string} [notice] */
+function showSignIn(notice) {
+  const user = el('input', {id: 'user', required: true, dir: 'ltr', autocomplete: 'username', autocapitalize: 'none', spellcheck: 'false'});
+  const password = el('input', {id: 'password', required: true, type: 'password', autocomplete: 'current-password'});
+  fill(page, header(el('a', {href: '/join'}, t('join-call'))), el('main', {class: 'narrow'},
+    el('h1', {}, t('title')), el('p', {role: notice ? 'alert' : null}, notice ?? t('sign-in.why')),
+    form([field(user, t('user')), field(password, t('password'))], [el('button', {class: 'button main'}, t('sign-in'))],
+      () => signIn(user.value.trim(), password.value))));
+  user.focus();
+}
+
+/**
+ * Resolves to the text of a problem, if there is one.
+ * @param {string} user
+ * @param {string} password
+ */
+async function signIn(user, password) {
+  const client = new Client([location.host, ...policy.others], user.includes('@') ? user : `${user}@${policy.domain}`, password);
+  try {
+    await client.start();
+  } catch (failure) {
+    if (!(failure instanceof XmppError)) return t('problem.connection');
+    return t(failure.condition === 'temporary-auth-failure' ? 'problem.too-often' : 'problem.sign-in');
+  }
+  try {
+    showSpaces(client, await listSpaces(client));
+    return undefined;
+  } catch (failure) {
+    client.close();
+    return t(problemOf(failure));
+  }
+}
+
+/**
+ * @param {Client} client
+ * @param {SpaceList} first
+ */
+function showSpaces(client, first) {
+  const title = el('h1', {tabindex: '-1'}, t('title')), usage = el('p', {class: 'soft', id: 'usage'}), list = el('div', {class: 'spaces'});
+  const stale = el('p', {class: 'problem', role: 'status'});
+  const add = el('button', {id: 'add', class: 'button main', type: 'button', 'aria-describedby': 'usage', onclick: () => editSpace(null, change)}, t('add'));
+  /** Counts the completed changes, so that a list that was requested before one is not shown after it. */
+  let changes = 0;
+
+  /** @param {SpaceList} current */
+  const show = ({quota, spaces}) => {
+    add.disabled = spaces.length >= quota;
+    fill(stale);
+    fill(usage, quota ? t(add.disabled ? 'usage.full' : 'usage', {count: spaces.length, quota}) : t('usage.off'));
+    fillIfChanged(list, spaces, () => (spaces.length ? spaces.map((space) => card(space, client.user, change)) : [emptyState(t('none'), t('none.why'))]));
+  };
+  /** @type {import('./forms.js').Change} */
+  const change = async (attributes) => {
+    show(await changeSpace(client, attributes));
+    changes++;
+    toast(t(attributes.action === 'del' ? 'deleted' : 'saved'));
+  };
+  const timer = setInterval(() => {
+    const before = changes;
+    if (!document.hidden) listSpaces(client).then((current) => before === changes && show(current), () => fill(stale, t('problem.connection')));
+  }, REFRESH_MILLIS);
+  /** @param {string} [notice] */
+  const signOut = (notice) => {
+    clearInterval(timer);
+    client.close();
+    document.querySelector('dialog')?.remove();
+    showSignIn(notice);
+  };
+  client.addEventListener('ended', () => signOut(t('signed-out')));
+  client.addEventListener('iq', (event) => client.answer(/** @type {CustomEvent<Element>} */ (event).detail, 'service-unavailable'));
+
+  fill(page, header(el('bdi', {class: 'soft'}, client.user), el('button', {id: 'sign-out', class: 'button little', type: 'button', onclick: () => signOut()}, t('sign-out'))),
+    el('main', {}, el('div', {class: 'title'}, el('div', {}, title, usage), add), stale, list));
+  show(first);
+  title.focus();
+}
+
+/**
+ * @param {Space} space
+ * @param {string} user
+ * @param {import('./forms.js').Change} change
+ */
+function card(space, user, change) {
+  const heading = `name-${space.id}`;
+  /**
+   * @param {string} label
+   * @param {string | HTMLElement} value
+   */
+  const fact = (label, value) => el('div', {}, el('dt', {}, label), el('dd', {}, value));
+  /**
+   * @param {string} key
+   * @param {typeof deleteSpace} open
+   */
+  const button = (key, open) => el('button', {id: `${key}-${space.id}`, class: key === 'delete' ? 'button danger' : 'button', type: 'button',
+    'aria-describedby': heading, onclick: () => open(space, change)}, t(key));
+  const link = (policy.origin ?? location.origin) + space.path;
+  // A link that admits nobody would fail the join page's check. The owner needs only the call ID.
+  const entry = `${space.linkWorks || !space.call ? `${space.path}&` : `/join/${space.call}?`}user=${encodeURIComponent(user)}`;
+  return el('article', {class: 'card space', 'aria-labelledby': heading},
+    el('header', {}, el('h2', {id: heading}, el('bdi', {}, space.name)), el('div', {class: 'actions'},
+      space.participants > 0 && statusBadge('well', t('participants', {count: space.participants})),
+      space.waiting > 0 && statusBadge('care', t('waiting', {count: space.waiting})))),
+    el('dl', {}, fact(t('call-id'), space.call ? el('bdi', {class: 'mono'}, space.call) : t('unset')),
+      fact(t('passcode'), space.passcode ? el('bdi', {class: 'mono'}, space.passcode) : t('unset')),
+      fact(t('waiting-room'), t(space.waitingRoom ? 'on' : 'off'))),
+    space.linkWorks ? copyableText(link) : el('p', {class: 'soft'}, t(space.guests ? 'links-off' : 'owner-only')),
+    el('div', {class: 'actions'}, el('a', {id: `join-${space.id}`, class: 'button main', href: entry, 'aria-describedby': heading}, t('join')),
+      button('edit', editSpace), button('new-link', replaceLink), button('delete', deleteSpace)));
+}
+
+/** @returns {Promise<Policy>} */
+async function loadPolicy() {
+  const answer = await fetch('/api/join/policy').then((response) => response.json()).catch(() => null);
+  return answer?.success ? answer : {domain: location.hostname, others: []};
+}
+
+addEventListener('pageshow', (event) => event.persisted && location.reload());
+
+const [policy] = await Promise.all([loadPolicy(), loadTexts('/spaces')]);
+document.title = `${t('title')} · Trestle`;
+showSignIn();

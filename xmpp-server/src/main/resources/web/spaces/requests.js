@@ -1,0 +1,54 @@
+// The requests with which a user manages spaces. The protocol is described in docs/reference/call-bridges.md.
+import {XmppError, xml} from '../guest/xmpp.js';
+
+const CALLS = 'urn:trestle:calls:0';
+
+/**
+ * @typedef {object} Space
+ * @property {string} id
+ * @property {string} name
+ * @property {string} call the call ID, or empty
+ * @property {string} passcode empty if there is none
+ * @property {string} path the join link without its origin
+ * @property {boolean} linkWorks false if the space or the server's policy admits nobody by link
+ * @property {boolean} guests
+ * @property {boolean} waitingRoom
+ * @property {number} participants
+ * @property {number} waiting
+ * @typedef {{quota: number, spaces: Space[]}} SpaceList
+ * @typedef {import('../guest/client.js').Client} Client
+ */
+
+/** The last part of the key of the text for each error condition. @type {Record<string, string>} */
+const PROBLEMS = {'bad-request': 'invalid', 'not-allowed': 'quota', 'item-not-found': 'missing', 'policy-violation': 'too-often', forbidden: 'guest'};
+
+/**
+ * Returns the key of the text that explains a failed request.
+ * @param {unknown} failure
+ */
+export const problemOf = (failure) => `problem.${(failure instanceof XmppError && PROBLEMS[failure.condition]) || 'server'}`;
+
+/** @param {Client} client */
+export const listSpaces = async (client) => parse(await client.sendIq('get', client.domain, xml('spaces', CALLS)));
+
+/**
+ * Adds, changes or deletes a space, and returns the new list.
+ * @param {Client} client
+ * @param {Record<string, string>} attributes
+ */
+export const changeSpace = async (client, attributes) => parse(await client.sendIq('set', client.domain, xml('space', CALLS, attributes)));
+
+/**
+ * @param {Element} answer
+ * @returns {SpaceList}
+ */
+function parse(answer) {
+  const spaces = [...answer.getElementsByTagNameNS(CALLS, 'space')].map((space) => {
+    /** @param {string} name */
+    const read = (name) => space.getAttribute(name) ?? '';
+    return {id: read('id'), name: read('name'), call: read('call'), passcode: read('passcode'), path: read('path'),
+      linkWorks: read('link-works') === 'true', guests: read('guests') === 'true', waitingRoom: read('waiting-room') === 'true',
+      participants: Number(read('participants')), waiting: Number(read('waiting'))};
+  });
+  return {quota: Number(answer.getElementsByTagNameNS(CALLS, 'spaces')[0]?.getAttribute('quota')), spaces};
+}
