@@ -142,6 +142,38 @@ enum Fault {
             node.start();
         }
     },
+    STALL_STORE("has its `store` directory frozen until the others serve without it", false) {
+        @Override
+        int node(Random random) {
+            return StalledDisks.STORE;
+        }
+
+        @Override
+        void begin(Environment scene, int node) throws IOException {
+            scene.disks.freeze(node);
+        }
+
+        @Override
+        void end(Environment scene, int node) throws IOException, InterruptedException {
+            scene.disks.thaw(node);
+        }
+    },
+    STALL_DATA("has its whole data directory frozen until the others serve without it", false) {
+        @Override
+        int node(Random random) {
+            return StalledDisks.DATA;
+        }
+
+        @Override
+        void begin(Environment scene, int node) throws IOException {
+            scene.disks.freeze(node);
+        }
+
+        @Override
+        void end(Environment scene, int node) throws IOException, InterruptedException {
+            scene.disks.thaw(node);
+        }
+    },
     DRAIN("is drained (`node drain --wait`) and put back into service", false) {
         @Override
         void begin(Environment scene, int node) {
@@ -245,6 +277,7 @@ enum Fault {
             Random random,
             FakeTime time,
             HistoryFile history,
+            StalledDisks disks,
             Rollback rollback) {
         /** The node with an adjustable clock. */
         static final int CLOCK = 3;

@@ -41,8 +41,8 @@ import org.trestle.deploy.history.HistoryVerdict;
  * rule always fails the test. {@code deploy/histories} runs it with more cycles.
  */
 final class HistoriesIT {
-    private static final String FAULTS =
-            System.getProperty("trestle.faults", "cut,drain,rollback,no-quorum,double-kill,kill-pause,rolling");
+    private static final String FAULTS = System.getProperty(
+            "trestle.faults", "stall-store,cut,drain,rollback,no-quorum,double-kill,kill-pause,rolling");
     private static final int CYCLES = Integer.getInteger("trestle.cycles", faults().size());
     /** The number of violations shown for each rule. */
     private static final int SHOWN = 3;
@@ -68,6 +68,7 @@ final class HistoriesIT {
     private final Path file = Path.of(System.getProperty("trestle.history", "target/history.txt"));
     private Fault.Environment scene;
     private HistoryFile history;
+    private StoredContent content;
     private UserTrafficGenerator userTraffic;
     private JidConflictSimulator rover;
     private OperatorWriteSimulator writes;
@@ -81,17 +82,20 @@ final class HistoriesIT {
             abort("SKIPPED: network namespaces cannot be made here: " + notPermitted.getMessage());
             return;
         }
+        history = closing.add(new HistoryFile(file));
+        content = new StoredContent(history, seed);
         FakeTime time = closing.add(new FakeTime());
         TestCluster cluster =
                 closing.add(TestCluster.of(5222, network::address, node -> wrapper(network.wrapper(node), node, time)));
         Path disk = Files.createDirectories(cluster.node(Fault.Environment.DISK).directory());
-        Shell.run("mount", "-t", "tmpfs", "-o", "size=300m,mode=700", "none", disk.toString());
+        Shell.run("mount", "-t", "tmpfs", "-o", "size=500m,mode=700", "none", disk.toString());
         closing.add(() -> Shell.run("umount", "--lazy", disk.toString()));
         cluster.nodes().forEach(node -> node.configure(DEFAULTS));
+        StalledDisks disks = new StalledDisks(cluster, content);
+        disks.mount(faults(), closing);
         cluster.form();
-        history = closing.add(new HistoryFile(file));
         recordLogs(cluster);
-        scene = new Fault.Environment(cluster, network, random, time, history, populate(cluster));
+        scene = new Fault.Environment(cluster, network, random, time, history, disks, populate(cluster));
     }
 
     /** Records fencing and lost nodes, including those that a slow machine causes. */
@@ -125,6 +129,7 @@ final class HistoriesIT {
             cluster.addUser(name, "password of " + name);
             passwords.put(name + "@" + TestCluster.DOMAIN, "password of " + name);
         }
+        cluster.addUser(StoredContent.USER, StoredContent.PASSWORD);
         cluster.addUser("rover", "password of rover");
         List<InetSocketAddress> clients = cluster.nodes().stream()
                 .map(node -> new InetSocketAddress(node.address(), node.clientPort()))
@@ -197,6 +202,7 @@ final class HistoriesIT {
         Await.untilTrue(Await.TIMEOUT, () -> "the last messages are delivered", userTraffic::isDelivered);
         writes.readAll();
         readArchives();
+        scene.cluster().nodes().forEach(content::read);
     }
 
     /** Reads the archives of the three users and of the room through every node. */
@@ -225,7 +231,8 @@ final class HistoriesIT {
                 Three nodes run with a heap of 192 MiB and the default timing, each in its own network namespace. One fault follows another.
                 Meanwhile three users send messages to each other and to a room every %d ms and resume their sessions on other nodes, a fourth
                 logs in again while its previous client is still connected, two more join and leave the room, and an operator changes settings.
-                Finally, the archives of the three users and of the room are read through every node. %s
+                Before each fault, another user publishes a PEP item and uploads a file. Finally, these and the archives of the three users
+                and of the room are read through every node. %s
                 A checker then compares the recorded history with the [delivery guarantee](../explanation/failover.md#delivery-guarantee).
 
                 %s
@@ -275,6 +282,7 @@ final class HistoriesIT {
         userTraffic.reconnectToPreferredNodes();
         pause(500 + random.nextInt(1000));
         awaitClients();
+        content.store(scene.cluster().node(node));
         List<String> words = new ArrayList<>(List.of(fault.toString()));
         if (fault.losesQuorum()) {
             fault.begin(scene, node); // The lease is counted from a moment at which the node is certainly cut off.

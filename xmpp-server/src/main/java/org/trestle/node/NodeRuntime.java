@@ -5,13 +5,18 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.disk.DiskStallDetector;
+import org.trestle.cluster.disk.DiskStallDetector.DiskThread;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.raft.AtomixLogFactory;
 import org.trestle.cluster.time.SystemTimers;
@@ -25,6 +30,7 @@ import org.trestle.node.ports.PortCheck;
 import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.upload.UploadService;
 import org.trestle.node.web.pages.PageFiles;
 import org.trestle.store.postgres.PostgresArchiveStorage;
 import org.trestle.store.replica.CommittedStoreWriteDispatcher;
@@ -42,6 +48,8 @@ final class NodeRuntime {
     private static final Duration CLUSTER_TIMEOUT = Duration.ofMinutes(5);
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final String STORE_DIRECTORY = "store";
 
     final SecureRandom random = new SecureRandom();
     final LocalNodeSettings state;
@@ -79,7 +87,7 @@ final class NodeRuntime {
         timers = new SystemTimers(loop, new BackgroundTaskHealth("timers", metrics)::failed);
 
         CommittedStoreWriteDispatcher records =
-                new CommittedStoreWriteDispatcher(config.data().resolve("store"));
+                new CommittedStoreWriteDispatcher(config.data().resolve(STORE_DIRECTORY));
         started.add("store files", records::close);
         CompletionStage<ClusterNode> opening = ClusterNode.open(
                 options.cluster().settings(config), loops, loop, timers, new AtomixLogFactory(), metrics, records);
@@ -90,11 +98,26 @@ final class NodeRuntime {
         NodeSubsystems.described(); // The result is unused; the call preloads the classes of all console commands.
         cluster = await(opening);
         started.add("cluster", () -> await(cluster.close()));
+        started.add("disk stall detection", watchDisks(options, cluster, records));
         settings = new ClusterWideSettingsStore(cluster.tables());
         store = new ReplicatedStore(records, cluster, timers, metrics).start();
         started.add("store", store);
         database = new PostgresArchiveStorage(store, cluster, timers, metrics);
         started.add("PostgreSQL", database);
+    }
+
+    private static DiskStallDetector watchDisks(
+            NodeOptions options, ClusterNode cluster, CommittedStoreWriteDispatcher records) {
+        Path data = options.node().data();
+        Path store = data.resolve(STORE_DIRECTORY);
+        return DiskStallDetector.start(
+                options.cluster().diskStall(),
+                List.of(data, store, data.resolve(UploadService.DIRECTORY)),
+                () -> Stream.concat(
+                                Stream.ofNullable(records.thread()).map(thread -> new DiskThread(thread, store)),
+                                cluster.logThreads().stream().map(thread -> new DiskThread(thread, data)))
+                        .toList(),
+                cluster::diskCondition);
     }
 
     /**

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param sinceLeaderChange time since this node saw the leader change, or null if it never did
  * @param commitIndex the highest log index known to be committed
  * @param peers every member exactly once, including this node, ordered by address
- * @param notice a message to the operator about this node's membership (it was removed, or is still joining), or null
+ * @param notice a message to the operator about this node (it was removed, is still joining, or its disk has
+ *     stalled), or null
  * @param state the memory usage of the replicated state, or null if the node currently has no state
  */
 public record ClusterStatus(
@@ -37,6 +38,7 @@ public record ClusterStatus(
      * @param voting false while the member is joining
      * @param up whether this node has heard from the member within the lease time
      * @param lastHeard time since the last contact; zero for this node, null if there was none
+     * @param diskStalled whether its disk makes no progress. If it has given up its clients for that reason, it is not up
      */
     public record Peer(
             NodeId id,
@@ -45,7 +47,21 @@ public record ClusterStatus(
             NodeAddress client,
             boolean voting,
             boolean up,
-            @Nullable Duration lastHeard) {}
+            @Nullable Duration lastHeard,
+            boolean diskStalled) {
+
+        /** Creates a member whose disk works. */
+        public Peer(
+                NodeId id,
+                String name,
+                NodeAddress cluster,
+                NodeAddress client,
+                boolean voting,
+                boolean up,
+                @Nullable Duration lastHeard) {
+            this(id, name, cluster, client, voting, up, lastHeard, false);
+        }
+    }
 
     public ClusterStatus {
         peers = List.copyOf(peers);
@@ -89,6 +105,11 @@ public record ClusterStatus(
                 peers,
                 notice,
                 null);
+    }
+
+    /** Returns whether the disk of this node makes no progress. */
+    public boolean diskStalled() {
+        return peers.stream().anyMatch(peer -> peer.id().equals(self) && peer.diskStalled());
     }
 
     public long votersUp() {

@@ -7,6 +7,8 @@ package org.trestle.cluster.api;
 public enum NodeDownReason {
     /** The node stopped because its disk was full. */
     DISK_FULL,
+    /** The node gave up its clients because its disk made no progress. */
+    DISK_STALLED,
     /** The node was shut down gracefully. */
     STOPPED,
     /** The node is no longer a member. */

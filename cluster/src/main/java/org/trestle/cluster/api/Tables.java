@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
@@ -117,7 +118,15 @@ public interface Tables {
 
     /**
      * Completes when every reachable member has applied what this node has applied. The wait is bounded, so that a
-     * member that has just died does not block the caller.
+     * member that has just died does not block the caller. Members that keep applying entries late are not awaited.
      */
     CompletionStage<Void> awaitAppliedEverywhere();
+
+    /**
+     * Like {@link #awaitAppliedEverywhere()}, but also waits for the slow members that match {@code evenIfSlow}, which is
+     * called on any thread.
+     */
+    default CompletionStage<Void> awaitAppliedEverywhere(Predicate<NodeId> evenIfSlow) {
+        return awaitAppliedEverywhere();
+    }
 }

@@ -10,9 +10,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 
 /**
@@ -20,14 +19,8 @@ import org.trestle.cluster.time.Timers;
  * has just died cannot block a login.
  */
 final class ApplyWaitQueue {
-    /** Tests whether all required members have applied an entry. */
-    interface AppliedCheck {
-        boolean isApplied(long index, @Nullable NodeId owner);
-    }
-
     private final Timers timers;
     private final Duration checkInterval;
-    private final AppliedCheck appliedCheck;
     private final LongConsumer requestReports;
     private final Executor notifier;
     private final AtomicBoolean checking = new AtomicBoolean();
@@ -36,7 +29,7 @@ final class ApplyWaitQueue {
     private final AtomicLong highest = new AtomicLong();
     private final AtomicBoolean watching = new AtomicBoolean();
 
-    private record Waiter(long index, @Nullable NodeId owner, long deadline, CompletableFuture<Void> done) {}
+    private record Waiter(BooleanSupplier applied, long deadline, CompletableFuture<Void> done) {}
 
     /**
      * @param checkInterval the interval at which waiters are checked if no reports arrive
@@ -44,31 +37,33 @@ final class ApplyWaitQueue {
      * @param notifier the executor that scans the queue and completes the waiters, whose callbacks do work on behalf of
      *     clients
      */
-    ApplyWaitQueue(
-            Timers timers,
-            Duration checkInterval,
-            AppliedCheck appliedCheck,
-            LongConsumer requestReports,
-            Executor notifier) {
+    ApplyWaitQueue(Timers timers, Duration checkInterval, LongConsumer requestReports, Executor notifier) {
         this.timers = timers;
         this.checkInterval = checkInterval;
-        this.appliedCheck = appliedCheck;
         this.requestReports = requestReports;
         this.notifier = notifier;
     }
 
     /**
-     * Completes when every reachable member has applied the entry at {@code index}, or when the timeout expires.
+     * Completes when the required members have applied the entry at {@code index}, or when the timeout expires.
      *
-     * @param owner a node to wait for even if it is unreachable, until it has applied the entry or is lost; may be null
+     * @param applied tests whether they have
      * @param timeout the maximum wait
      */
-    CompletionStage<Void> await(long index, @Nullable NodeId owner, Duration timeout) {
-        if (appliedCheck.isApplied(index, owner)) {
+    CompletionStage<Void> await(long index, BooleanSupplier applied, Duration timeout) {
+        if (applied.getAsBoolean()) {
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<Void> done = new CompletableFuture<>();
-        waiters.add(new Waiter(index, owner, timers.nanos() + timeout.toNanos(), done));
+        waiters.add(new Waiter(applied, timers.nanos() + timeout.toNanos(), done));
+        request(index);
+        check(); // Check again: a member may have reported its index before this waiter was added.
+        watchDeadlines();
+        return done;
+    }
+
+    /** Asks the other members to report when they have applied the entry at {@code index}. */
+    void request(long index) {
         if (highest.getAndAccumulate(index, Math::max) < index && requestScheduled.compareAndSet(false, true)) {
             // Ask the other members for their applied indexes in a separate task, so that one request covers all
             // callers that start waiting before the task runs.
@@ -77,9 +72,6 @@ final class ApplyWaitQueue {
                 requestReports.accept(highest.get());
             });
         }
-        check(); // Check again: a member may have reported its index before this waiter was added.
-        watchDeadlines();
-        return done;
     }
 
     boolean isEmpty() {
@@ -102,7 +94,7 @@ final class ApplyWaitQueue {
         List<Waiter> ready = new ArrayList<>();
         for (Iterator<Waiter> each = waiters.iterator(); each.hasNext(); ) {
             Waiter waiter = each.next();
-            if (now - waiter.deadline() >= 0 || appliedCheck.isApplied(waiter.index(), waiter.owner())) {
+            if (now - waiter.deadline() >= 0 || waiter.applied().getAsBoolean()) {
                 each.remove();
                 ready.add(waiter);
             }

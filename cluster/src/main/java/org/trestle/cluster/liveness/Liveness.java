@@ -9,6 +9,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +57,7 @@ public final class Liveness implements AutoCloseable {
     private final MemberPinger pings;
     private final AppliedIndexReporter position;
     private final ApplyWaitQueue waiting;
+    private final SlowMemberTracker slowMembers;
     private final LostMemberDetector lostMembers;
     private final List<Consumer<Boolean>> listeners = new ArrayList<>();
     private final AtomicBoolean reportScheduled = new AtomicBoolean();
@@ -68,6 +70,8 @@ public final class Liveness implements AutoCloseable {
     private volatile long ownEpoch = NONE;
     private volatile long lastQuorum;
     private volatile boolean knownToLead;
+    private volatile boolean withdrawn;
+    private long lastEpoch = NONE;
     private boolean announcing;
     private boolean heardQuorum;
     private long gaps;
@@ -84,9 +88,9 @@ public final class Liveness implements AutoCloseable {
     private long round;
 
     /**
-     * Describes how this node fenced itself after a whole lease without quorum contact, which ended its epoch.
+     * Describes how this node fenced itself, which ended its epoch.
      *
-     * @param reason whether it was cut off or its own process was paused
+     * @param reason whether it was cut off, its own process was paused, or its disk had stalled
      * @param silence the time since its last quorum contact
      */
     public record Fence(long epoch, NodeDownReason reason, Duration silence) {}
@@ -110,10 +114,10 @@ public final class Liveness implements AutoCloseable {
         this.notifier = notifier;
         // Create the wait queue before registering the transport's handlers, because they notify it and can be called
         // as soon as they are registered.
-        waiting = new ApplyWaitQueue(
-                timers, lease.ping().dividedBy(4), this::isAppliedEverywhere, this::requestReports, notifier);
+        waiting = new ApplyWaitQueue(timers, lease.ping().dividedBy(4), this::requestReports, notifier);
         pings = new MemberPinger(
                 transport, members, timers, lease.ping(), applied::get, this::scheduleEvaluation, this::onPingResponse);
+        slowMembers = new SlowMemberTracker(timers, lease, pings::applied);
         position = new AppliedIndexReporter(transport, members, pings, applied::get, loop, this::onIndexReported);
         lostMembers = new LostMemberDetector(transport, members, pings, announcer, lease, loop);
         applied.set(log.status().appliedIndex());
@@ -237,6 +241,7 @@ public final class Liveness implements AutoCloseable {
     }
 
     private void onIndexReported() {
+        slowMembers.update();
         waiting.check();
     }
 
@@ -274,12 +279,37 @@ public final class Liveness implements AutoCloseable {
         heardQuorum |= status.lastQuorumContact() != 0;
         lastQuorum = Math.max(lastQuorum, status.lastQuorumContact());
         boolean running = ownEpoch != NONE && !members.ended(transport.self(), ownEpoch);
-        boolean quorum = heardQuorum && now - lastQuorum < lease.lease().toNanos() && (running || votes(status));
+        boolean quorum =
+                !withdrawn && heardQuorum && now - lastQuorum < lease.lease().toNanos() && (running || votes(status));
         if (quorum && !running) {
             announce();
         }
         serve(quorum && running);
         lostMembers.check(quorum && status.leading(), now);
+    }
+
+    /**
+     * Sets whether this node stays out of service although it may have a quorum. The first call with {@code true} fences
+     * the node. Later calls announce the end of its epoch, so that the others take over its sessions; the time between
+     * the calls lets the event loops finish what they began while the node served. Runs on the control executor.
+     */
+    void withdraw(boolean on) {
+        if (on && withdrawn) {
+            pings.leave(Math.max(lastEpoch, members.epoch(transport.self())));
+        } else if (on != withdrawn) {
+            withdrawn = on;
+            if (on) {
+                fence = ownEpoch == NONE ? fence : new Fence(ownEpoch, NodeDownReason.DISK_STALLED, Duration.ZERO);
+                ownEpoch = NONE;
+                gaps++;
+            }
+            reevaluate();
+        }
+    }
+
+    /** Returns whether this node has given up its clients because its disk has stalled. */
+    public boolean isWithdrawn() {
+        return withdrawn;
     }
 
     /** Returns whether this node is the only member and therefore always has quorum. */
@@ -304,6 +334,7 @@ public final class Liveness implements AutoCloseable {
                 .thenComposeAsync(LivenessCommands::announce, notifier)
                 .whenComplete((epoch, failure) -> loop.execute(() -> {
                     announcing = false;
+                    lastEpoch = failure == null ? epoch : lastEpoch;
                     if (failure == null && before == gaps) {
                         ownEpoch = epoch;
                         reevaluate();
@@ -322,7 +353,7 @@ public final class Liveness implements AutoCloseable {
             fence = null;
             LOG.info("serving: this node has a quorum, run={}", ownEpoch);
             reportApplied();
-        } else if (!closed) {
+        } else if (!closed && !withdrawn) {
             boolean silent = timers.nanos() - lastQuorum >= lease.lease().toNanos();
             LOG.warn(
                     "fenced: {}; closing streams and refusing logins until this node regains quorum and "
@@ -335,12 +366,14 @@ public final class Liveness implements AutoCloseable {
         notifier.execute(() -> current.forEach(listener -> listener.accept(mayServeClients)));
     }
 
-    private boolean isAppliedEverywhere(long index, @Nullable NodeId owner) {
+    private boolean isAppliedEverywhere(long index, @Nullable NodeId owner, Predicate<NodeId> evenIfSlow) {
         long now = timers.nanos();
         for (NodeId member : members.members()) {
             if (!member.equals(transport.self())
-                    && (member.equals(owner) ? mayServe(member) : reachable(member, now))
-                    && pings.applied(member) < index) {
+                    && pings.applied(member) < index
+                    && (member.equals(owner)
+                            ? mayServe(member)
+                            : reachable(member, now) && (!slowMembers.isSlow(member) || evenIfSlow.test(member)))) {
                 return false;
             }
         }
@@ -358,9 +391,30 @@ public final class Liveness implements AutoCloseable {
         return lastContact != 0 && now - lastContact < maxSilence && mayServe(member);
     }
 
-    /** Completes when every reachable member has applied the entry at {@code index}, or after a bounded wait. */
+    /**
+     * Completes when every reachable member has applied the entry at {@code index}, or after a bounded wait. It does not
+     * wait for {@linkplain SlowMemberTracker slow members}.
+     */
     public CompletionStage<Void> awaitAppliedEverywhere(long index) {
-        return waiting.await(index, null, lease.lease());
+        return awaitAppliedEverywhere(index, member -> false);
+    }
+
+    /** Like {@link #awaitAppliedEverywhere(long)}, but also waits for the slow members that match {@code evenIfSlow}. */
+    public CompletionStage<Void> awaitAppliedEverywhere(long index, Predicate<NodeId> evenIfSlow) {
+        timeMembers(index);
+        return waiting.await(index, () -> isAppliedEverywhere(index, null, evenIfSlow), lease.lease());
+    }
+
+    private void timeMembers(long index) {
+        slowMembers.update();
+        for (NodeId member : members.members()) {
+            if (!member.equals(transport.self()) && mayServe(member)) {
+                slowMembers.time(member, index);
+                if (slowMembers.isSlow(member)) {
+                    waiting.request(index); // Only a report can show that the member has caught up.
+                }
+            }
+        }
     }
 
     /**
@@ -369,7 +423,11 @@ public final class Liveness implements AutoCloseable {
      * is declared lost, or its lease expires.
      */
     public CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
-        return waiting.await(index, owner, lease.lease().plus(lease.margin()));
+        timeMembers(index);
+        return waiting.await(
+                index,
+                () -> isAppliedEverywhere(index, owner, member -> false),
+                lease.lease().plus(lease.margin()));
     }
 
     /**
@@ -403,6 +461,12 @@ public final class Liveness implements AutoCloseable {
         Duration since = sinceHeard(member);
         Duration within = serving ? lease.lease() : lease.ping().multipliedBy(PINGS_TO_BE_UP);
         return since != null && since.compareTo(within) < 0 && !pings.gone(member);
+    }
+
+    /** Returns whether a member was heard from within the lease, and has neither exited nor ended its epoch itself. */
+    boolean isRunning(NodeId member) {
+        Duration since = sinceHeard(member);
+        return since != null && since.compareTo(lease.lease()) < 0 && !pings.gone(member);
     }
 
     /**

@@ -112,7 +112,9 @@ final class LostMemberDetector {
         LOG.warn(
                 "node={} is lost: {}",
                 member,
-                left ? "it has stopped" : gone ? "its process has ended" : "silent for " + silent / 1_000_000 + " ms");
+                left
+                        ? "it has stopped serving"
+                        : gone ? "its process has ended" : "silent for " + silent / 1_000_000 + " ms");
         announcer
                 .declareLost(member, epoch)
                 .whenComplete((done, failure) -> loop.execute(() -> {

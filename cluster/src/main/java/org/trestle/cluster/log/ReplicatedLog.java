@@ -1,5 +1,6 @@
 package org.trestle.cluster.log;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -64,6 +65,11 @@ public interface ReplicatedLog {
      */
     default CompletionStage<Void> avoidLeadership(boolean on) {
         return on ? transferLeadership() : CompletableFuture.completedFuture(null);
+    }
+
+    /** Returns the threads that block when the log's disk stalls. */
+    default List<Thread> diskThreads() {
+        return List.of();
     }
 
     /** Stops the log. All acknowledged entries are on disk afterwards. */

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +22,7 @@ import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
+import org.trestle.cluster.api.DiskCondition;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeAddress;
@@ -326,6 +328,19 @@ public final class ClusterNode implements Cluster, Membership {
      */
     public void services(Supplier<@Nullable TlsCredential> certificate) {
         host.services(certificate);
+    }
+
+    /** Returns the threads that read and write the log and its snapshots. */
+    public List<Thread> logThreads() {
+        return host.log().diskThreads();
+    }
+
+    /**
+     * Reports the condition of this node's disk, as a {@link org.trestle.cluster.disk.DiskStallDetector} finds it. While
+     * the disk is stalled, the node leaves leadership and its clients to the other members.
+     */
+    public void diskCondition(DiskCondition condition, Path directory) {
+        components.links().control().execute(() -> host.diskCondition(condition, directory));
     }
 
     /** Stops this node gracefully. It no longer serves, and all acknowledged data is on disk. */

@@ -35,7 +35,7 @@ final class ClusterStatusBuilder {
             NodeId self,
             @Nullable String notice) {
         if (localMember == null) {
-            Peer ownPeer = self(components, self, false);
+            Peer ownPeer = self(components, null, self, false);
             return new ClusterStatus(
                     self, false, NodeRole.JOINING, 0, null, null, null, 0, List.of(ownPeer), notice, null);
         }
@@ -83,14 +83,18 @@ final class ClusterStatusBuilder {
         }
         List<Peer> peers = new ArrayList<>();
         votes.forEach((id, voting) ->
-                peers.add(id.equals(self) ? self(components, id, voting) : peer(localMember, id, voting)));
+                peers.add(id.equals(self) ? self(components, localMember, id, voting) : peer(localMember, id, voting)));
         peers.sort(BY_ADDRESS);
         return peers;
     }
 
-    private static Peer self(ClusterNodeDependencies components, NodeId self, boolean voting) {
+    private static Peer self(
+            ClusterNodeDependencies components, @Nullable LocalClusterMember localMember, NodeId self, boolean voting) {
         ClusterSettings settings = components.settings();
-        return new Peer(self, settings.name(), settings.cluster(), settings.client(), voting, true, Duration.ZERO);
+        boolean up = localMember == null || !localMember.liveness().isWithdrawn();
+        boolean stalled = localMember != null && localMember.diskStalls().isStalled(self);
+        return new Peer(
+                self, settings.name(), settings.cluster(), settings.client(), voting, up, Duration.ZERO, stalled);
     }
 
     private static Peer peer(LocalClusterMember localMember, NodeId id, boolean voting) {
@@ -102,7 +106,8 @@ final class ClusterStatusBuilder {
             NodeAddress unknownAddress = new NodeAddress("unknown", 1);
             return new Peer(id, "unknown", unknownAddress, unknownAddress, voting, up, sinceContact);
         }
-        return new Peer(id, member.name(), member.cluster(), member.client(), voting, up, sinceContact);
+        boolean stalled = localMember.diskStalls().isStalled(id);
+        return new Peer(id, member.name(), member.cluster(), member.client(), voting, up, sinceContact, stalled);
     }
 
     /** Returns a sort key that orders IPv4 addresses numerically, followed by all other hosts alphabetically. */

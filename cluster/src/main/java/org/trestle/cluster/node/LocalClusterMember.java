@@ -16,6 +16,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.bus.PeerTransportNodeBus;
 import org.trestle.cluster.bus.UnacknowledgedFrameStore;
+import org.trestle.cluster.liveness.DiskStallHandler;
 import org.trestle.cluster.liveness.LeaseTiming;
 import org.trestle.cluster.liveness.Liveness;
 import org.trestle.cluster.log.DiskFullPeerNotifier;
@@ -35,6 +36,7 @@ import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.MemberStatusListener;
 import org.trestle.cluster.state.StateHeapEstimator;
 import org.trestle.cluster.transport.PeerTransport;
+import org.trestle.cluster.transport.SuspendableTransport;
 import org.trestle.cluster.transport.TlsCredential;
 
 /**
@@ -55,6 +57,7 @@ final class LocalClusterMember {
     private final boolean joining;
     private final RaftMemberEpochView members;
     private final Liveness liveness;
+    private final DiskStallHandler diskStalls;
     private final PeerTransportNodeBus bus;
     private final UnacknowledgedFrameStore held;
     private final LeaderTracker leaders;
@@ -72,7 +75,8 @@ final class LocalClusterMember {
             TransportFactory.Link link,
             ReplicatedLog log,
             AddressBook addressBook,
-            boolean joining) {
+            boolean joining,
+            AtomicBoolean raftSuspended) {
         this.components = components;
         this.identity = identity;
         this.link = link;
@@ -103,6 +107,7 @@ final class LocalClusterMember {
                 components.timers().on(control),
                 control,
                 components.loop());
+        diskStalls = new DiskStallHandler(transport.control(), log, liveness, components.timers(), raftSuspended::set);
         leaders = new LeaderTracker(
                 components.timers(), identity.node(), liveness::wasPaused, components.listeners()::elected);
         bus = new PeerTransportNodeBus(
@@ -120,7 +125,7 @@ final class LocalClusterMember {
         subscriptions.add(liveness.onServing(now -> bus.checkEpochs()));
         subscriptions.add(log.onChange(this::changed));
         MemberEventReporter reporter = new MemberEventReporter(
-                identity.node(), settings.name(), components.state(), liveness, components.listeners());
+                identity.node(), settings.name(), components.state(), liveness, diskStalls, components.listeners());
         DiskFullPeerNotifier.onReceived(transport, reporter::diskFull);
         subscriptions.add(liveness.onServing(reporter::serving));
         subscriptions.add(components.state().onNodes(reporter));
@@ -180,13 +185,14 @@ final class LocalClusterMember {
                     transport.handle(MembershipRequestHandler.MOVED, requests::moved);
                     transport.addresses(
                             addressBook.addresses(addressBook.contacts(UnavailableReplicatedLog.INSTANCE.status())));
+                    AtomicBoolean raftSuspended = new AtomicBoolean();
                     return components
                             .engine()
                             .open(
                                     identity.node(),
                                     directories.current.resolve("log"),
                                     start,
-                                    transport,
+                                    new SuspendableTransport(transport, raftSuspended::get),
                                     components.state(),
                                     components.settings().tuning(),
                                     components.timers().on(components.links().control()))
@@ -196,7 +202,8 @@ final class LocalClusterMember {
                                     link,
                                     log,
                                     addressBook,
-                                    start == ReplicatedLogFactory.Start.JOIN))
+                                    start == ReplicatedLogFactory.Start.JOIN,
+                                    raftSuspended))
                             .exceptionallyCompose(failure -> link.close()
                                     .handle((closed, second) -> failure)
                                     .thenCompose(CompletableFuture::failedFuture));
@@ -278,6 +285,10 @@ final class LocalClusterMember {
         return liveness;
     }
 
+    DiskStallHandler diskStalls() {
+        return diskStalls;
+    }
+
     /** Returns whether the other members may have an outdated name or address for this node. */
     boolean moved(AdmissionProtocol.Member now) {
         AdmissionProtocol.@Nullable Member known = addressBook.find(identity.node());
@@ -289,8 +300,12 @@ final class LocalClusterMember {
         return joining;
     }
 
-    /** Returns why this node and its cluster reject each other, or an empty string if they do not. */
+    /** Describes a stalled disk, or why this node and its cluster reject each other. Otherwise returns an empty string. */
     String problem() {
+        String stall = diskStalls.notice();
+        if (stall != null) {
+            return stall;
+        }
         String clock = link.transport().trustProblem();
         return clock == null ? announcer.rejection() : clock;
     }

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
@@ -22,6 +23,7 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
+import org.trestle.cluster.api.DiskCondition;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
@@ -76,7 +78,8 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
             CommittedStoreWriteSink records) {
         ClusterState state = new ClusterState(Runtime.getRuntime().maxMemory());
         state.recordSink(records);
-        StateMachineTables tables = new StateMachineTables(state, this::log, this::awaitAppliedOnMembers);
+        ApplyBarrier barrier = new MemberApplyBarrier();
+        StateMachineTables tables = new StateMachineTables(state, this::log, barrier);
         metrics.gauge("cluster.state.bytes", state, now -> now.use().bytes());
         metrics.gauge("cluster.state.limit", state, now -> now.use().limit());
         requests = new MembershipRequestHandler(this, crashes);
@@ -99,17 +102,7 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
                 new NodeAvailabilityTracker(loop),
                 new ClusterListeners());
         StateMeters.register(state, metrics, components.serving()::serving);
-        directory = new StateMachineSessionDirectory(state, this::log, this::self, new ApplyBarrier() {
-            @Override
-            public CompletionStage<Void> awaitAppliedEverywhere(long index) {
-                return LocalJoinLeaveOperations.this.awaitAppliedOnMembers(index);
-            }
-
-            @Override
-            public CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
-                return whileMember(now -> now.liveness().awaitAppliedEverywhere(index, owner));
-            }
-        });
+        directory = new StateMachineSessionDirectory(state, this::log, this::self, barrier);
     }
 
     ClusterNodeDependencies components() {
@@ -134,8 +127,30 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
         return now != null && now.liveness().serving();
     }
 
-    private CompletionStage<Void> awaitAppliedOnMembers(long index) {
-        return whileMember(now -> now.liveness().awaitAppliedEverywhere(index));
+    /** Passes the condition of this node's disk to the current member. Runs on the control event loop. */
+    void diskCondition(DiskCondition condition, Path directory) {
+        LocalClusterMember now = currentMember;
+        if (now != null) {
+            now.diskStalls().update(condition, directory);
+        }
+    }
+
+    /** Waits for the members of the cluster to which this node currently belongs. */
+    private final class MemberApplyBarrier implements ApplyBarrier {
+        @Override
+        public CompletionStage<Void> awaitAppliedEverywhere(long index) {
+            return whileMember(now -> now.liveness().awaitAppliedEverywhere(index));
+        }
+
+        @Override
+        public CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
+            return whileMember(now -> now.liveness().awaitAppliedEverywhere(index, owner));
+        }
+
+        @Override
+        public CompletionStage<Void> awaitAppliedEverywhere(long index, Predicate<NodeId> evenIfSlow) {
+            return whileMember(now -> now.liveness().awaitAppliedEverywhere(index, evenIfSlow));
+        }
     }
 
     private CompletionStage<Void> whileMember(Function<LocalClusterMember, CompletionStage<Void>> task) {

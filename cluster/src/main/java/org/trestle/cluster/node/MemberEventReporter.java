@@ -5,13 +5,20 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.liveness.DiskStallHandler;
 import org.trestle.cluster.liveness.Liveness;
 import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.MemberStatusListener;
 
 /** Reports when and why members start and stop serving, as this node observes it. */
-record MemberEventReporter(NodeId self, String name, ClusterState state, Liveness liveness, ClusterListener listener)
+record MemberEventReporter(
+        NodeId self,
+        String name,
+        ClusterState state,
+        Liveness liveness,
+        DiskStallHandler diskStalls,
+        ClusterListener listener)
         implements MemberStatusListener {
 
     @Override
@@ -26,7 +33,9 @@ record MemberEventReporter(NodeId self, String name, ClusterState state, Livenes
         // Report only the loss of other members. This node reports its own outage when it fences itself, because it
         // knows the precise reason then.
         if (!node.equals(self)) {
-            listener.nodeDown(node, member.name(), epoch, liveness.downReason(node, epoch), silence(node));
+            NodeDownReason reason =
+                    diskStalls.isStalled(node) ? NodeDownReason.DISK_STALLED : liveness.downReason(node, epoch);
+            listener.nodeDown(node, member.name(), epoch, reason, silence(node));
         }
     }
 

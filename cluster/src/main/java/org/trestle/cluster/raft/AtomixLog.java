@@ -47,6 +47,7 @@ final class AtomixLog implements ReplicatedLog {
     private final Timers timers;
     private final MemberId self;
     private final Set<Consumer<LogStatus>> listeners = new CopyOnWriteArraySet<>();
+    private final Set<Thread> threads = new CopyOnWriteArraySet<>();
     private final AppliedIndex applied = new AppliedIndex();
     private final ElectionBackoff backoff;
     private final QuorumContactTracker clock;
@@ -197,7 +198,9 @@ final class AtomixLog implements ReplicatedLog {
 
     CompletableFuture<Void> start(Start start) {
         CompletableFuture<Void> started = new CompletableFuture<>();
+        raft.getServiceManager().executor().execute(() -> threads.add(Thread.currentThread()));
         raft.getThreadContext().execute(() -> {
+            threads.add(Thread.currentThread());
             Configuration newest = settings.directory().found().configuration();
             if (newest != null) {
                 raft.getCluster().configure(newest);
@@ -433,6 +436,11 @@ final class AtomixLog implements ReplicatedLog {
                 .putLong(MemberIds.number(member))
                 .array();
         return batcher.submit(CommandBatch.Kind.RETIRE, id).thenCompose(retired -> membership.remove(member));
+    }
+
+    @Override
+    public List<Thread> diskThreads() {
+        return List.copyOf(threads);
     }
 
     Path directory() {

@@ -1,6 +1,7 @@
 package org.trestle.cluster.state;
 
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import org.trestle.cluster.api.NodeId;
 
 /** Waits until the other nodes have applied the log up to a given index. */
@@ -13,6 +14,11 @@ public interface ApplyBarrier {
      * serving, so completing earlier would allow two owners at once.
      */
     default CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
+        return awaitAppliedEverywhere(index);
+    }
+
+    /** Like {@link #awaitAppliedEverywhere(long)}, but also waits for the slow members that match {@code evenIfSlow}. */
+    default CompletionStage<Void> awaitAppliedEverywhere(long index, Predicate<NodeId> evenIfSlow) {
         return awaitAppliedEverywhere(index);
     }
 

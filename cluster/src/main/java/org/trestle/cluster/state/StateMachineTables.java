@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
@@ -182,5 +183,10 @@ public final class StateMachineTables implements Tables {
     @Override
     public CompletionStage<Void> awaitAppliedEverywhere() {
         return others.awaitAppliedEverywhere(state.appliedIndex());
+    }
+
+    @Override
+    public CompletionStage<Void> awaitAppliedEverywhere(Predicate<NodeId> evenIfSlow) {
+        return others.awaitAppliedEverywhere(state.appliedIndex(), evenIfSlow);
     }
 }

@@ -228,6 +228,36 @@ final class LivenessTest {
         assertTrue(millis >= 500 && millis <= 1000, "bounded, was " + millis);
     }
 
+    /** Commits an entry on a node, and returns how many milliseconds it then waits for the other members. */
+    private static long waitMillis(LivenessCluster watched, LivenessCluster.Process process, boolean evenIfSlow) {
+        watched.cluster.timers().advance(SECOND);
+        long index = watched.cluster
+                .await(process.node().nodes().lost(TestCluster.id(9), 1))
+                .index();
+        long started = watched.cluster.timers().nanos();
+        watched.cluster.await(process.liveness().awaitAppliedEverywhere(index, member -> evenIfSlow));
+        return (watched.cluster.timers().nanos() - started) / 1_000_000;
+    }
+
+    @Test
+    void aSlowFollowerDelaysOnlyTheCallersThatNeedIt() {
+        LivenessCluster watched = serving(7);
+        LivenessCluster.Process process = watched.at(leader(watched));
+        NodeId slow = TestCluster.id(follower(watched));
+        watched.cluster.network().slow(slow, Duration.ofMillis(200));
+        for (int i = 0; i < 3; i++) {
+            assertTrue(waitMillis(watched, process, false) > 250, "a few late entries are awaited");
+        }
+        assertTrue(waitMillis(watched, process, false) < 100);
+        assertTrue(waitMillis(watched, process, true) > 250);
+
+        watched.cluster.network().slow(slow, Duration.ZERO);
+        waitMillis(watched, process, false);
+        watched.cluster.timers().advance(SECOND);
+        watched.cluster.network().slow(slow, Duration.ofMillis(200));
+        assertTrue(waitMillis(watched, process, false) > 250, "a member that has recovered is awaited again");
+    }
+
     /** Two nodes must never serve one JID, although a partitioned node may use it until its lease expires. */
     @Test
     void thePreviousOwnerIsFencedBeforeARebindCompletes() {

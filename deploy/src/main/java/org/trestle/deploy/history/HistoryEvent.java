@@ -67,6 +67,10 @@ public record HistoryEvent(long line, long micros, String actor, String node, Ev
          * numbers of all values that the node returned, as ranges.
          */
         READS,
+        /** A node has accepted a PEP item or an upload. Arguments: its name, the hash of its content. */
+        STORED,
+        /** A node was asked for a PEP item or an upload. Arguments: its name, the hash of the content or {@code missing}. */
+        FINDS,
         /** The operator starts to take a backup. */
         BACKS_UP,
         /** The operator starts a rollback to the last backup. */

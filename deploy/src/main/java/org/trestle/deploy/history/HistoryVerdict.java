@@ -24,7 +24,8 @@ public final class HistoryVerdict {
             new RoomAccessRule(),
             new FencingRule(),
             new DurabilityRule(),
-            archives);
+            archives,
+            new StoredContentRule());
     private final FaultStatistics tally = new FaultStatistics();
     private long lines;
 

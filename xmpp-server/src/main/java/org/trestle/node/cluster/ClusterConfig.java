@@ -14,7 +14,8 @@ import org.trestle.node.ports.PortCheck;
 import org.trestle.node.shell.ConsoleException;
 
 /** The cluster's timing options, {@code trestle.cluster}. */
-public record ClusterConfig(Duration election, Duration heartbeat, Duration lease, Duration request, Duration submit) {
+public record ClusterConfig(
+        Duration election, Duration heartbeat, Duration lease, Duration request, Duration submit, Duration diskStall) {
     private static final Duration MIN_DURATION = Duration.ofMillis(5);
     private static final Duration MAX_DURATION = Duration.ofMinutes(5);
 
@@ -24,7 +25,8 @@ public record ClusterConfig(Duration election, Duration heartbeat, Duration leas
                 options.duration("trestle.cluster.heartbeat", MIN_DURATION, MAX_DURATION),
                 options.duration("trestle.cluster.lease", MIN_DURATION, MAX_DURATION),
                 options.duration("trestle.cluster.request", MIN_DURATION, MAX_DURATION),
-                options.duration("trestle.cluster.submit", MIN_DURATION, MAX_DURATION));
+                options.duration("trestle.cluster.submit", MIN_DURATION, MAX_DURATION),
+                options.duration("trestle.cluster.disk-stall", Duration.ofSeconds(1), MAX_DURATION));
         if (cluster.heartbeat().multipliedBy(3).compareTo(cluster.election()) > 0) {
             throw options.invalid("trestle.cluster.election", "at least three times trestle.cluster.heartbeat");
         }

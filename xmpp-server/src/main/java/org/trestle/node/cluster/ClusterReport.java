@@ -63,6 +63,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
             .with("voting", OutputSchema.FLAG, member -> member.peer().voting())
             .with("up", OutputSchema.FLAG, member -> member.peer().up())
             .optional("draining", OutputSchema.FLAG, member -> member.draining() ? true : null)
+            .optional("diskStalled", OutputSchema.FLAG, member -> member.peer().diskStalled() ? true : null)
             .with(
                     "lastHeardMillis",
                     OutputSchema.NUMBER,
@@ -154,12 +155,15 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
                     .append(peer.id())
                     .append("  ")
                     .append(condition(peer))
+                    .append(peer.diskStalled() ? ", DISK STALLED" : "")
                     .append('\n');
         }
     }
 
     private void advice(StringBuilder text) {
-        if (lacksQuorum()) {
+        if (lacksQuorum() && status.diskStalled()) {
+            text.append("This node refuses logins.\n");
+        } else if (lacksQuorum()) {
             text.append("This node cannot reach a majority of its cluster and refuses logins.");
             if (status.notice() != null) {
                 // Omit the general recovery advice. The report prints status.notice() later, which gives the specific
@@ -207,7 +211,10 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
         if (status.failureTolerance() < 0) {
             return up + "needs " + -status.failureTolerance() + " more";
         }
-        return up + (lacksQuorum() ? "no leader yet" : "may lose " + status.failureTolerance() + " more");
+        return up
+                + (lacksQuorum() && !status.diskStalled()
+                        ? "no leader yet"
+                        : "may lose " + status.failureTolerance() + " more");
     }
 
     private boolean isLeader(ClusterStatus.Peer peer) {

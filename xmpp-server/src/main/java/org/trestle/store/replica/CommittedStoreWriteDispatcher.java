@@ -59,6 +59,11 @@ public final class CommittedStoreWriteDispatcher implements CommittedStoreWriteS
         worker = new StoreWorker(files);
     }
 
+    /** Returns the thread that reads and writes the store's files, or null if it has not started. */
+    public @Nullable Thread thread() {
+        return worker.thread();
+    }
+
     ListenerRegistration listen(StoreListener listener) {
         Registration registration = new Registration(listener, new AtomicBoolean());
         listeners.add(registration);

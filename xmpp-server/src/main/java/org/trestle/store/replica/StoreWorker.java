@@ -89,7 +89,7 @@ final class StoreWorker {
     // The fields below are guarded by "lock".
     private final FairTaskQueue<QueuedTask<?>> tasks = new FairTaskQueue<>(MAX_QUEUED_TASKS);
     private List<SequencedOperation> queue = new ArrayList<>();
-    private @Nullable Thread thread;
+    private volatile @Nullable Thread thread;
     private boolean sleeping;
     private boolean signalled;
     private boolean closed;
@@ -153,6 +153,11 @@ final class StoreWorker {
         } finally {
             lock.unlock();
         }
+    }
+
+    @Nullable
+    Thread thread() {
+        return thread;
     }
 
     long queuedBytes() {

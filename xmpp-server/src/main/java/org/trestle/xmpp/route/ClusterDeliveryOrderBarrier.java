@@ -1,6 +1,8 @@
 package org.trestle.xmpp.route;
 
+import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.order.LogAndDirectDeliveryBarrier;
@@ -19,8 +21,12 @@ record ClusterDeliveryOrderBarrier(Cluster cluster, RouteHooks hooks) implements
     }
 
     @Override
-    public CompletionStage<?> awaitLogDeliveries() {
-        return cluster.tables().awaitAppliedEverywhere();
+    public CompletionStage<?> awaitLogDeliveries(@Nullable List<Jid> recipients) {
+        return cluster.tables()
+                .awaitAppliedEverywhere(slow -> recipients == null
+                        || recipients.stream()
+                                .flatMap(recipient -> cluster.directory().bindings(recipient.toString()).stream())
+                                .anyMatch(session -> session.node().equals(slow)));
     }
 
     @Override

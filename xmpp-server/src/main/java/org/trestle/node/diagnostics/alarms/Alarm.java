@@ -57,6 +57,9 @@ public record Alarm(String type, String about, String reason, String description
     /** The disk that holds a node's data directory is full or nearly full. */
     public static final String DISK_FULL = "diskFull";
 
+    /** A disk of a node makes no progress. The node leaves leadership and its clients to the other nodes if it can. */
+    public static final String DISK_STALLED = "diskStalled";
+
     /** A node cannot write its copy of the store, or the file is damaged. Other nodes answer its reads. */
     public static final String STORE_FAILED = "storeFailed";
 

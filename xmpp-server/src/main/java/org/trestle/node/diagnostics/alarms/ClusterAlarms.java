@@ -10,7 +10,7 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeRole;
 
-/** Raises alarms for unreachable members, duplicate members and the loss of quorum. */
+/** Raises alarms for unreachable members, stalled disks, duplicate members and the loss of quorum. */
 public final class ClusterAlarms implements AlarmTracker.Source {
     /**
      * How long a member must be down before the remedy suggests removing it. A member that has been down for less time
@@ -31,7 +31,7 @@ public final class ClusterAlarms implements AlarmTracker.Source {
         ClusterStatus status = cluster.status();
         startCommands.refresh(status.peers());
         List<Alarm> alarms = new ArrayList<>();
-        if (status.role() == NodeRole.NO_QUORUM) {
+        if (status.role() == NodeRole.NO_QUORUM && !(status.diskStalled() && status.failureTolerance() >= 0)) {
             alarms.add(new Alarm(
                     Alarm.QUORUM_LOST,
                     "",
@@ -43,7 +43,16 @@ public final class ClusterAlarms implements AlarmTracker.Source {
                             + "lost"));
         }
         for (ClusterStatus.Peer peer : status.peers()) {
-            if (!peer.up() && !peer.id().equals(status.self())) {
+            if (peer.diskStalled()) {
+                alarms.add(new Alarm(
+                        Alarm.DISK_STALLED,
+                        peer.name(),
+                        "error",
+                        "a disk of the node " + peer.name() + " makes no progress"
+                                + (peer.up() ? "" : ", so the node refuses connections"),
+                        "check its storage and its kernel log; \"xmpp cluster status\" on that node names the directory,"
+                                + " and the node recovers by itself when the disk works again"));
+            } else if (!peer.up() && !peer.id().equals(status.self())) {
                 alarms.add(new Alarm(
                         Alarm.PEER_MISSING,
                         peer.name(),

@@ -1,6 +1,8 @@
 package org.trestle.xmpp.endpoint.order;
 
+import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
@@ -18,9 +20,11 @@ public interface LogAndDirectDeliveryBarrier {
 
     /**
      * Completes when every reachable node has applied the log entries that this node has applied so far, and has queued
-     * their messages for the recipients.
+     * their messages for the recipients. A node that lags is awaited only if one of the recipients has a session there.
+     *
+     * @param recipients the recipients of those messages, or null if they are not known
      */
-    CompletionStage<?> awaitLogDeliveries();
+    CompletionStage<?> awaitLogDeliveries(@Nullable List<Jid> recipients);
 
     /**
      * Runs {@code task} once the other nodes have received all stanzas that the calling event loop has sent to them

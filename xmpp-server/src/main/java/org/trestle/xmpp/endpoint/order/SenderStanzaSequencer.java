@@ -31,6 +31,7 @@ public final class SenderStanzaSequencer {
     private static final long ARRIVED_AFTER_NANOS = Duration.ofSeconds(3).toNanos();
 
     private static final long ALL_RECIPIENTS = -1;
+    private static final int MAX_LOG_ACCOUNTS = 8;
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
     /** The endpoint whose stanzas are ordered. As an executor, it runs tasks on its event loop. */
@@ -88,6 +89,9 @@ public final class SenderStanzaSequencer {
     private @Nullable DeferredStanza current;
 
     private long logRecipients;
+    /** The bare JIDs behind {@link #logRecipients}, or null if there are more than {@link #MAX_LOG_ACCOUNTS}. */
+    private @Nullable List<Jid> logAccounts = List.of();
+
     private CompletableFuture<?> lastCommit = DONE;
     private long lastCommitNanos;
     private boolean sentThroughLog;
@@ -131,9 +135,20 @@ public final class SenderStanzaSequencer {
     public void sentThroughLog(Jid to, CompletableFuture<?> committed) {
         sentThroughLog = true;
         logRecipients |= bitOf(to);
+        rememberAccount(to.bare());
         if (committed != lastCommit) {
             lastCommit = committed;
             committed.whenComplete((done, failed) -> lastCommitNanos = sender.nanos());
+        }
+    }
+
+    private void rememberAccount(Jid account) {
+        if (lastCommit.isDone() && sender.nanos() - lastCommitNanos > ARRIVED_AFTER_NANOS) {
+            logAccounts = List.of(account);
+        } else if (logAccounts != null && !logAccounts.contains(account)) {
+            List<Jid> more = new ArrayList<>(logAccounts);
+            more.add(account);
+            logAccounts = more.size() > MAX_LOG_ACCOUNTS ? null : more;
         }
     }
 
@@ -202,12 +217,14 @@ public final class SenderStanzaSequencer {
     }
 
     private @Nullable CompletionStage<?> awaitLogPath() {
+        List<Jid> accounts = logAccounts;
         logRecipients = 0;
+        logAccounts = List.of();
         if (lastCommit.isDone() && sender.nanos() - lastCommitNanos > ARRIVED_AFTER_NANOS) {
             return null;
         }
         CompletableFuture<?> queued =
-                lastCommit.thenCompose(applied -> sender.paths().awaitLogDeliveries());
+                lastCommit.thenCompose(applied -> sender.paths().awaitLogDeliveries(accounts));
         return queued.isDone() ? null : queued;
     }
 
