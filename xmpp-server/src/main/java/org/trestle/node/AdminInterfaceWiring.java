@@ -174,7 +174,7 @@ final class AdminInterfaceWiring {
                 new BridgeSetupCommands.Parts(spaces, access.callBridges, config.data(), bridgeConfigWriter()),
                 new SshCommands.Dependencies(cluster, access.operators, sshAccess, sshEndpoint),
                 backup(),
-                new StoreCommands(cluster, runtime.store),
+                new StoreCommands(cluster, runtime.store, services.files.uploads::countDamagedCopies),
                 new PostgresCommands(cluster, new PostgresAdministration(runtime.store, cluster)),
                 new MigrationDependencies(cluster, access.accounts, settings, runtime.store, timers, runtime.random),
                 new PubSubCommands(

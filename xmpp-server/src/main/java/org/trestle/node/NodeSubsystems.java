@@ -158,7 +158,8 @@ final class NodeSubsystems {
                         dependencies.accounts(),
                         dependencies.operators(),
                         dependencies.callBridges(),
-                        dependencies.settings()),
+                        dependencies.settings(),
+                        dependencies.store()::storedDataOf),
                 new LdapCommands(dependencies.cluster(), dependencies.ldap(), dependencies.settings()::domainNames),
                 new JitsiCommands(
                         dependencies.cluster(),

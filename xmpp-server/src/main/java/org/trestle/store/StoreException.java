@@ -1,5 +1,7 @@
 package org.trestle.store;
 
+import org.jspecify.annotations.Nullable;
+
 /** A read or write that the store refuses or cannot complete. Its message can be shown to a client. */
 public final class StoreException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -22,7 +24,11 @@ public final class StoreException extends RuntimeException {
     private final Reason reason;
 
     public StoreException(Reason reason, String message) {
-        super(message, null, false, false);
+        this(reason, message, null);
+    }
+
+    public StoreException(Reason reason, String message, @Nullable Throwable cause) {
+        super(message, cause, false, false);
         this.reason = reason;
     }
 

@@ -66,5 +66,5 @@ function destroy(room) {
   const reason = textField(t('room.reason'), {dir: 'auto', maxlength: 1000});
   return formDialog({title: t('delete.title', {name: room}), submit: t('delete'), success: t('deleted', {name: room}), danger: true,
     confirmName: room.split('@')[0], parts: [el('p', {}, t('room.delete.effect')), reason.element],
-    run: () => execute('xmpp room destroy', {room, reason: reason.input.value.trim() || undefined})});
+    run: () => execute('xmpp room destroy', {room, reason: reason.input.value.trim() || undefined, force: true})});
 }

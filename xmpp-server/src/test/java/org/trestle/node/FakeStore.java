@@ -23,7 +23,7 @@ final class FakeStore {
 
     static StoreCommands commands(Cluster first, Cluster second) {
         store(second);
-        return new StoreCommands(first, store(first));
+        return new StoreCommands(first, store(first), () -> 0);
     }
 
     /** Returns a store that is available and has no records. It cannot be written. */

@@ -74,6 +74,11 @@ public final class LatestStoreWritePosition {
         return new LatestStoreWritePosition(forked, sequence + FORK_DISTANCE, time);
     }
 
+    /** Returns a sequence number above the records from before the latest {@link #fork}, and below all later ones. */
+    public long forkBoundary() {
+        return Math.max(0, sequence - FORK_DISTANCE / 2);
+    }
+
     /** Returns the sequence number of the last record. The first has number 1. */
     public long sequence() {
         return sequence;

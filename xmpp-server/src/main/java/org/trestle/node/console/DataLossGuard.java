@@ -19,6 +19,12 @@ public final class DataLossGuard {
         DataLoss estimate() throws ConsoleException;
     }
 
+    /** Computes what the store holds for an account or room, given by its bare JID. */
+    @FunctionalInterface
+    public interface OwnerEstimator {
+        DataLoss storedDataOf(String owner) throws ConsoleException;
+    }
+
     private DataLossGuard() {}
 
     /**

@@ -8,6 +8,8 @@ import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DataLoss;
+import org.trestle.node.console.DataLossGuard;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
@@ -19,7 +21,6 @@ import org.trestle.xmpp.jid.Jid;
 
 /** The {@code xmpp pubsub} commands. */
 public final class PubSubCommands implements Subsystem {
-    private static final String FORCE = "--force";
 
     private static final OutputFields<NodeSummary> NODE = OutputFields.<NodeSummary>of()
             .with("Node", "node", OutputSchema.TEXT, NodeSummary::name)
@@ -87,18 +88,14 @@ public final class PubSubCommands implements Subsystem {
         Jid service = service(request);
         ReadBarrier.await(cluster, request);
         NodeSummary node = Await.done(
-                        administration.delete(service, request.argument(1), !request.has(FORCE)), Await.CHANGE_TIMEOUT)
+                        administration.delete(service, request.argument(1), !request.has(DataLossGuard.FORCE)),
+                        Await.CHANGE_TIMEOUT)
                 .orElseThrow(() -> new ConsoleException(
                         ErrorCategory.MISSING,
                         service + " has no such node; \"xmpp pubsub list " + service + "\" lists its nodes"));
         String subject = "the node " + node.name() + " of " + service + " with " + node.items()
                 + (node.items() == 1 ? " item" : " items");
-        if (!request.has(FORCE)) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "this would permanently delete " + subject
-                            + ". Nothing was changed; repeat the command with --force");
-        }
+        DataLossGuard.confirm(request, DataLoss.of(subject));
         return Confirmation.of("deleted " + subject);
     }
 }

@@ -1,7 +1,9 @@
 package org.trestle.node.store;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -10,15 +12,23 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.DataLoss;
+import org.trestle.node.console.DestructiveOperationLock;
+import org.trestle.node.shell.ConsoleException;
 import org.trestle.store.replica.ReplicatedStore;
+import org.trestle.store.replica.StoreVerification;
 
 /**
  * Wraps {@link Membership}, and refuses to remove a member while the other members still need to copy message archives
- * or uploaded files from it.
+ * or uploaded files from it. It also refuses a join that would discard this node's own records. The methods that
+ * change the membership block while they verify the stored data.
  */
 public final class MemberRemovalGuard implements Membership {
     private final Membership membership;
@@ -29,8 +39,7 @@ public final class MemberRemovalGuard implements Membership {
     /**
      * Wraps {@code membership}.
      *
-     * @param soleCopies returns the number of uploaded files whose only copy is on the given member. It returns 0 if
-     *     the files cannot be copied at the moment, for example because that member is down
+     * @param soleCopies returns the number of uploaded files whose only intact copy is on the given member
      */
     public MemberRemovalGuard(
             Membership membership, Cluster cluster, ReplicatedStore store, ToLongFunction<NodeId> soleCopies) {
@@ -43,13 +52,41 @@ public final class MemberRemovalGuard implements Membership {
     @Override
     public CompletionStage<Void> evacuate(
             boolean force, Supplier<CompletionStage<Void>> stopServing, Consumer<String> progress) {
-        return check(cluster.self(), force, progress)
-                .thenCompose(allowed -> membership.evacuate(force, stopServing, progress));
+        return removeChecked(cluster.self(), force, progress, () -> membership.evacuate(force, stopServing, progress));
     }
 
     @Override
     public CompletionStage<Void> remove(NodeId node, boolean force, Consumer<String> progress) {
-        return check(node, force, progress).thenCompose(allowed -> membership.remove(node, force, progress));
+        return removeChecked(node, force, progress, () -> membership.remove(node, force, progress));
+    }
+
+    /** Runs the check and the removal under the cluster's lock, unless there is no quorum or nobody to rely on. */
+    private CompletionStage<Void> removeChecked(
+            NodeId leaving, boolean force, Consumer<String> progress, Supplier<CompletionStage<Void>> removal) {
+        if (cluster.status().peers().size() == 1 || !hasQuorum()) {
+            return check(leaving, force, progress).thenCompose(allowed -> removal.get());
+        }
+        try {
+            DestructiveOperationLock.run(cluster, "xmpp cluster remove", () -> {
+                Await.membership(check(leaving, force, progress).thenCompose(allowed -> removal.get()));
+                return true;
+            });
+            return CompletableFuture.completedFuture(null);
+        } catch (ConsoleException | IOException refused) {
+            return CompletableFuture.failedFuture(refused);
+        }
+    }
+
+    private boolean hasQuorum() {
+        try {
+            if (cluster.serving()) {
+                Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
+                return true;
+            }
+            return false;
+        } catch (ConsoleException lost) {
+            return false;
+        }
     }
 
     /**
@@ -68,13 +105,24 @@ public final class MemberRemovalGuard implements Membership {
             if (!force) {
                 return CompletableFuture.failedFuture(
                         new MembershipException(
-                                risk
-                                        + ". Wait until \"xmpp upload status\" shows no files with too few copies, or repeat the command with --force"));
+                                risk + (isUp(leaving) ? ". Wait" : ". Start it, and wait")
+                                        + " until \"xmpp upload status\" shows no files with too few copies, or repeat the command with --force"));
             }
             progress.accept("WARNING: " + risk);
         }
         if (store.head() == null) {
             return CompletableFuture.completedFuture(null);
+        }
+        Set<NodeId> differing = verify(leaving, force, progress);
+        if (!differing.isEmpty()) {
+            String risk =
+                    "the store of this node differs from the copy on " + MemberReplicaHealth.names(cluster, differing)
+                            + ", so the member that leaves may have records that the others lack";
+            if (!force) {
+                return CompletableFuture.failedFuture(new MembershipException(
+                        risk + ". Follow \"xmpp alarms\" to repair the copies, or repeat the command with --force"));
+            }
+            progress.accept("WARNING: " + risk);
         }
         return MemberReplicaHealth.survey(cluster, store).thenAccept(members -> {
             List<MemberReplicaHealth> remaining = members.stream()
@@ -110,6 +158,32 @@ public final class MemberRemovalGuard implements Membership {
         });
     }
 
+    /**
+     * Verifies the copies, so that the health that the members report next is current. Returns the members whose copies
+     * differ. Forcing the removal of a member that is down skips this, because its result could not change the outcome.
+     */
+    private Set<NodeId> verify(NodeId leaving, boolean force, Consumer<String> progress) {
+        List<ClusterStatus.Peer> peers = cluster.status().peers();
+        if (!cluster.serving()
+                || peers.size() == 1
+                || peers.stream().noneMatch(peer -> peer.id().equals(leaving))
+                || (force && !isUp(leaving))
+                || !store.health().isComplete()) {
+            return Set.of();
+        }
+        try {
+            StoreVerification result = new StoreVerifier(store).verify(progress);
+            return result.damage() == null ? result.differing() : Set.of();
+        } catch (ConsoleException failure) {
+            progress.accept("WARNING: the store could not be verified: " + failure.getMessage());
+            return Set.of();
+        }
+    }
+
+    private boolean isUp(NodeId member) {
+        return cluster.status().peers().stream().anyMatch(peer -> peer.id().equals(member) && peer.up());
+    }
+
     @Override
     public CompletionStage<Void> initialize(Consumer<String> progress) {
         return membership.initialize(progress);
@@ -122,11 +196,32 @@ public final class MemberRemovalGuard implements Membership {
 
     @Override
     public CompletionStage<Void> join(NodeAddress member, String token, boolean dropData, Consumer<String> progress) {
-        if (store.head() != null && !cluster.status().clustered()) {
+        LatestStoreWritePosition head = store.head();
+        if (head != null && !cluster.status().clustered()) {
+            // Records from before this node left a cluster are still in that cluster, so only later ones count.
+            long own = dropData ? 0 : countRecordsAfter(head.forkBoundary());
+            if (own > 0) {
+                return CompletableFuture.failedFuture(new MembershipException("joining would permanently delete "
+                        + DataLoss.of(
+                                        own,
+                                        "archived message or profile record",
+                                        "archived messages and profile records")
+                                .describe()
+                        + " that only this node has. Nothing was changed; save them with \"xmpp export\" if you need them,"
+                        + " and repeat the command with --drop-data"));
+            }
             progress.accept(
                     "the cluster's archives and profiles replace those of this node, whose file is kept for seven days");
         }
         return membership.join(member, token, dropData, progress);
+    }
+
+    /** Returns 0 if the store cannot be read, so that joining remains a way to replace a failed store. */
+    private long countRecordsAfter(long sequence) {
+        return store.locally(copy -> copy.engine().countAfter(sequence), 0L)
+                .exceptionally(unreadable -> 0L)
+                .toCompletableFuture()
+                .join();
     }
 
     @Override

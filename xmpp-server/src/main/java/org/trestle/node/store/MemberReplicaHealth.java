@@ -2,8 +2,10 @@ package org.trestle.node.store;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
@@ -34,6 +36,15 @@ record MemberReplicaHealth(NodeId id, String name, @Nullable StoreHealth health)
         }
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenApply(all -> answers.stream().map(CompletableFuture::join).toList());
+    }
+
+    /** Returns the names of these members, separated by commas. */
+    static String names(Cluster cluster, Set<NodeId> members) {
+        List<ClusterStatus.Peer> peers = cluster.status().peers();
+        return peers.stream()
+                .filter(peer -> members.contains(peer.id()))
+                .map(peer -> ClusterQuery.name(peer, peers))
+                .collect(Collectors.joining(", "));
     }
 
     boolean isComplete() {

@@ -9,8 +9,8 @@ import org.trestle.store.replica.StoreHealth;
 import org.trestle.store.replica.StoreLimits;
 
 /**
- * Raises alarms when this node's replica of the store has failed, lacks records that no reachable member can supply, or
- * is running out of space.
+ * Raises alarms when this node's replica of the store has failed, lacks records that no reachable member can supply,
+ * differs from another member, or is running out of space.
  */
 public final class StoreAlarms implements AlarmTracker.Source {
     /**
@@ -64,6 +64,13 @@ public final class StoreAlarms implements AlarmTracker.Source {
                     node,
                     "the store lacks records that no reachable member has, so archives and profiles cannot be read",
                     "start the members that are down. " + lastResort));
+        } else if (health.isComplete() && health.problem() != null) {
+            alarms.add(alarm(
+                    Alarm.STORE_DIVERGED,
+                    node,
+                    "the store " + health.problem(),
+                    "take a backup on the member whose copy you want to keep, and run \"xmpp store rebuild\" on the"
+                            + " members that differ from it"));
         }
         String consequence =
                 "; new messages and profile changes are refused when a majority of the members has no room";

@@ -4,14 +4,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DataLoss;
+import org.trestle.node.console.DataLossGuard;
 import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.ReadBarrier;
@@ -21,29 +21,34 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.StoreWrite;
+import org.trestle.store.replica.LimitExcess;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.replica.StoreHealth;
 import org.trestle.store.replica.StoreLimits;
-import org.trestle.store.sqlite.OperationBatch;
 import org.trestle.store.sqlite.StorageUsageTotals;
 import org.trestle.xmpp.jid.BareJid;
 
 /** The {@code xmpp store} commands, and the check of the store that {@code trestle doctor} runs. */
 public final class StoreCommands implements Subsystem {
-    private static final String FORCE = "--force";
-    private static final String ACCEPT_LOSS = "--accept-loss";
     private static final String OFF = "off";
     private static final int MAX_RETENTION_DAYS = 36_500;
     private static final int MAX_ARCHIVES_PER_OWNER = 100;
-    private static final int VERIFY_BATCH_BYTES = 1 << 20;
-    private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(10);
+    static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(10);
+
+    /** Verifies this node's copies of the uploaded files, and starts the repair of damaged ones. Blocks. */
+    @FunctionalInterface
+    public interface UploadVerifier {
+        int countDamagedCopies();
+    }
 
     private final Cluster cluster;
     private final ReplicatedStore store;
+    private final StoreRepairCommands repair;
 
-    public StoreCommands(Cluster cluster, ReplicatedStore store) {
+    public StoreCommands(Cluster cluster, ReplicatedStore store, UploadVerifier uploads) {
         this.cluster = cluster;
         this.store = store;
+        repair = new StoreRepairCommands(cluster, store, uploads);
     }
 
     @Override
@@ -85,15 +90,15 @@ public final class StoreCommands implements Subsystem {
                 CommandDefinition.change(
                         "xmpp store verify",
                         "",
-                        "reads every record in this node's store and verifies its checksum",
+                        "reads this node's store and uploaded files, compares the store with the other members, and starts the repair of any damage",
                         Confirmation.FIELDS,
-                        StoreCommands::verify),
+                        (commands, request) -> commands.repair.verify(request)),
                 CommandDefinition.change(
                         "xmpp store rebuild",
-                        "[--accept-loss]",
+                        "[--accept-loss] [--force]",
                         "copies this node's store from the other members; with --accept-loss it keeps what is readable if none has a complete copy",
                         Confirmation.FIELDS,
-                        StoreCommands::rebuild));
+                        (commands, request) -> commands.repair.rebuild(request)));
     }
 
     private List<MemberReplicaHealth> survey() throws ConsoleException {
@@ -107,7 +112,7 @@ public final class StoreCommands implements Subsystem {
     private StorageUsageTotals usage(ConsoleRequest request) throws ConsoleException {
         String owner = request.argumentOrNull(0) == null ? null : owner(request);
         ReadBarrier.await(cluster, request);
-        return StoreBackup.await(store.totals(owner));
+        return StoreVerifier.await(store.totals(owner));
     }
 
     private static String owner(ConsoleRequest request) throws ConsoleException {
@@ -135,19 +140,27 @@ public final class StoreCommands implements Subsystem {
         }
         boolean shorter = limits.retentionDays() > 0
                 && (old.retentionDays() == 0 || limits.retentionDays() < old.retentionDays());
-        if ((shorter || limits.archiveBytes() < old.archiveBytes()) && !request.has(FORCE) && wouldDelete(limits)) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "these limits would permanently delete archived messages. Nothing was changed; repeat the command with --force to apply them");
+        if (shorter || limits.archiveBytes() < old.archiveBytes()) {
+            DataLossGuard.check(cluster, request, () -> lossUnder(limits));
         }
         Await.appliedEverywhere(cluster, limits.save(cluster.tables()));
         return limits;
     }
 
-    private boolean wouldDelete(StoreLimits limits) throws ConsoleException {
-        long before = store.retentionStart(limits);
-        return StoreBackup.await(
-                store.locally(copy -> copy.completeEngine().hasOverdueRecords(before, limits.archiveBytes()), false));
+    private DataLoss lossUnder(StoreLimits limits) throws ConsoleException {
+        LimitExcess excess = StoreVerifier.await(store.excess(limits));
+        DataLoss expired = DataLoss.of(excess.expiredRecords(), "archived message", "archived messages");
+        return excess.bytesAboveQuota() == 0
+                ? expired
+                : expired.and(DataLoss.of("the oldest " + ByteSizeFormat.format(excess.bytesAboveQuota())
+                        + " of the archives above the quota"));
+    }
+
+    /** Returns the archived messages and the profile of an account or room, as the loss that its deletion causes. */
+    public DataLoss storedDataOf(String owner) throws ConsoleException {
+        StorageUsageTotals totals = StoreVerifier.await(store.totals(owner));
+        return DataLoss.of(totals.archiveRecords(), "archived message", "archived messages")
+                .and(totals.keyedRecords(), "profile record", "profile records");
     }
 
     private static int retention(ConsoleRequest request, int unchanged) throws ConsoleException {
@@ -170,15 +183,15 @@ public final class StoreCommands implements Subsystem {
 
     Confirmation erase(ConsoleRequest request) throws ConsoleException {
         String owner = owner(request);
-        ReadBarrier.await(cluster, request);
+        Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
         StoreWrite write = store.write();
         long messages = 0;
         // List all archives of this owner, instead of computing the archive's name. For a room, the name cannot be
         // computed from the JID alone.
         for (ArchiveIdentifier archive :
-                StoreBackup.await(store.archivesAfter(new ArchiveIdentifier(owner, ""), MAX_ARCHIVES_PER_OWNER))) {
+                StoreVerifier.await(store.archivesAfter(new ArchiveIdentifier(owner, ""), MAX_ARCHIVES_PER_OWNER))) {
             if (archive.owner().equals(owner)) {
-                messages += StoreBackup.await(store.query(
+                messages += StoreVerifier.await(store.query(
                                 ArchiveQuery.of(archive).max(0).counted(true).build()))
                         .total();
                 write.trim(archive, Long.MAX_VALUE);
@@ -187,56 +200,10 @@ public final class StoreCommands implements Subsystem {
         if (messages == 0) {
             return Confirmation.of(owner + " has no archived messages");
         }
-        String subject = messages + " archived " + (messages == 1 ? "message" : "messages") + " of " + owner;
-        if (!request.has(FORCE)) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "this would permanently delete " + subject
-                            + ". Nothing was changed; repeat the command with --force");
-        }
+        DataLoss loss = DataLossGuard.confirm(
+                request, DataLoss.of(messages, "archived message of " + owner, "archived messages of " + owner));
         Await.appliedEverywhere(cluster, write.commit());
-        return Confirmation.of("deleted " + subject);
-    }
-
-    private Confirmation verify(ConsoleRequest request) throws ConsoleException {
-        LatestStoreWritePosition head = store.head();
-        long end = head == null ? 0 : head.sequence();
-        long records = 0;
-        for (long position = 0; position < end; ) {
-            long after = position;
-            OperationBatch batch = StoreBackup.await(store.locally(
-                    copy -> copy.completeEngine().scan(after, end, VERIFY_BATCH_BYTES),
-                    new OperationBatch(List.of(), end, end, 0)));
-            records += batch.operations().size();
-            position = batch.through();
-        }
-        return Confirmation.of("read " + records + " records from this node's store; all checksums are correct");
-    }
-
-    private Confirmation rebuild(ConsoleRequest request) throws ConsoleException {
-        if (store.head() == null) {
-            return Confirmation.of("the store is empty, so there is nothing to rebuild");
-        }
-        if (survey().stream()
-                .anyMatch(member -> member.isComplete() && !member.id().equals(cluster.self()))) {
-            StoreBackup.await(store.rebuild());
-            return Confirmation.of(
-                    "this node copies its store from the other members while it serves; \"xmpp store status\" shows the progress");
-        }
-        if (store.health().isComplete()) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "this node has the only reachable complete copy of the store. Nothing was changed");
-        }
-        if (!request.has(ACCEPT_LOSS)) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "no reachable member has a complete copy of the store. Start the members that are down, restore a backup, "
-                            + "or repeat the command with --accept-loss to continue with the records that this node can read");
-        }
-        Await.withoutTimeout(store.acceptLoss());
-        return Confirmation.of(
-                "this node continues with the records that it could read; the others are lost. \"xmpp store usage\" shows what is left");
+        return Confirmation.of("deleted " + loss.describe());
     }
 
     @Override

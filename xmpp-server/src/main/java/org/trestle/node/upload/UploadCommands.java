@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -22,6 +23,8 @@ import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DataLoss;
+import org.trestle.node.console.DataLossGuard;
 import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.OutputFields;
@@ -177,7 +180,7 @@ public final class UploadCommands implements Subsystem {
                         UploadCommands::url),
                 CommandDefinition.change(
                         "xmpp upload limits",
-                        "[--file SIZE] [--account SIZE] [--total SIZE] [--days DAYS]",
+                        "[--file SIZE] [--account SIZE] [--total SIZE] [--days DAYS] [--force]",
                         "sets the largest file, the quotas of one account and of all, and how long files are kept",
                         UploadCommands::limits),
                 CommandDefinition.change(
@@ -188,8 +191,8 @@ public final class UploadCommands implements Subsystem {
                         UploadCommands::list),
                 CommandDefinition.change(
                         "xmpp upload del",
-                        "<link-or-jid>",
-                        "deletes one uploaded file, or all files of an account",
+                        "<link-or-jid> [--force]",
+                        "deletes one uploaded file, or with --force all files of an account",
                         UploadCommands::delete));
     }
 
@@ -256,10 +259,27 @@ public final class UploadCommands implements Subsystem {
                 days == null
                         ? old.retention()
                         : Duration.ofDays(PageOptions.number("--days", days, 1, MAX_RETENTION_DAYS)));
+        if (policy.retention().compareTo(old.retention()) < 0) {
+            Instant now = uploads.clock.get();
+            DataLossGuard.check(
+                    uploads.cluster,
+                    request,
+                    () -> lossOf(uploads.store
+                            .all()
+                            .filter(upload -> upload.expiry(policy).isBefore(now))));
+        }
         if (!policy.equals(old)) {
             save(policy);
         }
         return Confirmation.of("uploads are limited to " + describe(policy));
+    }
+
+    private static DataLoss lossOf(Stream<UploadRecord> deleted) {
+        LongSummaryStatistics sizes = deleted.filter(upload -> upload.stored() != null)
+                .mapToLong(UploadRecord::size)
+                .summaryStatistics();
+        String total = " (" + ByteSizeFormat.format(sizes.getSum()) + ")";
+        return DataLoss.of(sizes.getCount(), "uploaded file" + total, "uploaded files" + total);
     }
 
     private static long size(ConsoleRequest request, String option, long fallback, long max) throws ConsoleException {
@@ -296,6 +316,7 @@ public final class UploadCommands implements Subsystem {
         String target = request.argument(0).strip();
         Matcher link = Pattern.compile("(?:.*" + UploadNameSanitizer.PATH_PREFIX + ")?([0-9a-f]{32})(/.*)?")
                 .matcher(target);
+        Await.done(uploads.cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
         List<UploadRecord> found = (link.matches()
                         ? Stream.ofNullable(uploads.store.get(link.group(1)))
                         : uploads.store.of(account(target)))
@@ -303,6 +324,9 @@ public final class UploadCommands implements Subsystem {
         if (found.isEmpty()) {
             throw new ConsoleException(
                     ErrorCategory.MISSING, "there is no such file; \"xmpp upload list\" shows the uploaded files");
+        }
+        if (!link.matches()) {
+            DataLossGuard.confirm(request, lossOf(found.stream()));
         }
         Await.appliedEverywhere(uploads.cluster, uploads.store.delete(found));
         return Confirmation.of("deleted " + found.size() + (found.size() == 1 ? " file" : " files") + " of "

@@ -3,11 +3,9 @@ package org.trestle.node.upload;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
@@ -99,8 +97,9 @@ public final class UploadService implements FileTransferEndpoints.Uploads, AutoC
     }
 
     /**
-     * Returns the number of uploaded files whose only copy is on the given member. Returns 0 whenever no files can be
-     * copied from that member: if it is down, if it is the only member, or if this node is out of service.
+     * Returns the number of uploaded files whose only intact copy is on the given member. The other holders read their
+     * copies, so the call blocks. Returns 0 if no other member could receive the files: if there is none, or if this
+     * node is out of service.
      */
     public long soleCopies(NodeId member) {
         List<ClusterStatus.Peer> peers = cluster.status().peers();
@@ -108,16 +107,22 @@ public final class UploadService implements FileTransferEndpoints.Uploads, AutoC
                 .map(ClusterStatus.Peer::id)
                 .filter(id -> !id.equals(member))
                 .toList();
-        if (!cluster.serving()
-                || others.isEmpty()
-                || peers.stream().noneMatch(peer -> peer.id().equals(member) && peer.up())) {
+        if (!cluster.serving() || others.isEmpty() || others.size() == peers.size()) {
             return 0;
         }
         return store.all()
-                .flatMap(upload -> Stream.ofNullable(upload.stored()))
-                .filter(file ->
-                        !file.inS3() && file.holders().contains(member) && Collections.disjoint(file.holders(), others))
+                .filter(upload -> upload.state() instanceof UploadRecord.Stored file
+                        && !file.inS3()
+                        && file.holders().contains(member)
+                        && file.holders().stream()
+                                .filter(others::contains)
+                                .allMatch(holder -> maintenance.scrubber().reportsDamage(holder, upload)))
                 .count();
+    }
+
+    /** Verifies this node's copies, starts the repair of the damaged ones, and returns their number. Blocks. */
+    public int countDamagedCopies() {
+        return maintenance.scrubber().countDamagedCopies();
     }
 
     public boolean isOffered() {

@@ -13,6 +13,7 @@ import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DataLossGuard;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.PageOptions;
@@ -94,8 +95,10 @@ public final class RoomAdminCommands {
                     (long) limits.persistentRooms());
 
     private final Cluster cluster;
+    private final DataLossGuard.OwnerEstimator store;
 
-    public RoomAdminCommands(Cluster cluster) {
+    public RoomAdminCommands(Cluster cluster, DataLossGuard.OwnerEstimator store) {
+        this.store = store;
         this.cluster = cluster;
     }
 
@@ -121,8 +124,8 @@ public final class RoomAdminCommands {
                         RoomAdminCommands::show),
                 CommandDefinition.change(
                         "xmpp room destroy",
-                        "<room> [--reason TEXT]",
-                        "removes all occupants from a room and deletes it with its history",
+                        "<room> [--reason TEXT] [--force]",
+                        "removes all occupants from a room and deletes it with its history; a room with archived messages needs --force",
                         RoomAdminCommands::destroy),
                 CommandDefinition.readOnly(
                         "xmpp room limits",
@@ -194,6 +197,7 @@ public final class RoomAdminCommands {
         if (identity == null) {
             throw missing(room);
         }
+        DataLossGuard.check(cluster, request, () -> store.storedDataOf(room.toString()));
         int conflicts = 0;
         while (true) {
             Change step = directory().nextDestructionStep(room, identity, reason);

@@ -8,6 +8,7 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.DataLossGuard;
 import org.trestle.node.console.Subsystem;
 import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.users.UserAccessCommands;
@@ -21,18 +22,21 @@ public final class UserAccountsSubsystem implements Subsystem {
     private final OperatorAccountStore operators;
     private final CallBridges callBridges;
     private final ClusterWideSettingsStore settings;
+    private final DataLossGuard.OwnerEstimator store;
 
     public UserAccountsSubsystem(
             Cluster cluster,
             Accounts accounts,
             OperatorAccountStore operators,
             CallBridges callBridges,
-            ClusterWideSettingsStore settings) {
+            ClusterWideSettingsStore settings,
+            DataLossGuard.OwnerEstimator store) {
         this.cluster = cluster;
         this.accounts = accounts;
         this.operators = operators;
         this.callBridges = callBridges;
         this.settings = settings;
+        this.store = store;
     }
 
     @Override
@@ -42,7 +46,7 @@ public final class UserAccountsSubsystem implements Subsystem {
 
     @Override
     public List<ConsoleCommand<?>> commands() {
-        List<ConsoleCommand<?>> verbs = new ArrayList<>(new UserCommands(cluster, accounts, settings).verbs());
+        List<ConsoleCommand<?>> verbs = new ArrayList<>(new UserCommands(cluster, accounts, settings, store).verbs());
         verbs.addAll(new UserSearchCommands(cluster, accounts).commands());
         verbs.addAll(new UserAccessCommands(cluster, accounts).commands());
         verbs.addAll(new UserTokenCommands(cluster, accounts).commands());
@@ -51,7 +55,7 @@ public final class UserAccountsSubsystem implements Subsystem {
         verbs.addAll(new OperatorCommands(cluster, operators, accounts, settings).verbs());
         verbs.addAll(new AnonymousLoginCommands(cluster, settings).verbs());
         verbs.addAll(new MucServiceCommands(cluster, callBridges, settings).verbs());
-        verbs.addAll(new RoomAdminCommands(cluster).verbs());
+        verbs.addAll(new RoomAdminCommands(cluster, store).verbs());
         verbs.addAll(new RegistrationAndContactCommands(cluster, settings).verbs());
         verbs.addAll(new PushCommands(cluster, settings).verbs());
         verbs.addAll(new ArchiveEnableDisableCommands(cluster, settings).verbs());

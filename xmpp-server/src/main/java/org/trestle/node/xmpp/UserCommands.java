@@ -17,6 +17,8 @@ import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DataLoss;
+import org.trestle.node.console.DataLossGuard;
 import org.trestle.node.console.ProgressReporter;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.settings.ClusterWideSettingsStore;
@@ -32,8 +34,11 @@ public final class UserCommands {
     private final Cluster cluster;
     private final Accounts accounts;
     private final ClusterWideSettingsStore settings;
+    private final DataLossGuard.OwnerEstimator store;
 
-    public UserCommands(Cluster cluster, Accounts accounts, ClusterWideSettingsStore settings) {
+    public UserCommands(
+            Cluster cluster, Accounts accounts, ClusterWideSettingsStore settings, DataLossGuard.OwnerEstimator store) {
+        this.store = store;
         this.cluster = cluster;
         this.accounts = accounts;
         this.settings = settings;
@@ -105,9 +110,18 @@ public final class UserCommands {
         return Confirmation.of("password of user " + request.argument(0) + " changed");
     }
 
+    /** Reports the loss, but requires no {@code --force}, because provisioning scripts of every release run it so. */
     private Confirmation del(ConsoleRequest request) throws ConsoleException {
+        DataLoss loss;
+        try {
+            loss = store.storedDataOf(CredentialNormalizer.bareJid(request.argument(0)));
+        } catch (ConsoleException | IllegalArgumentException unknown) {
+            // The deletion reports an invalid JID, and must also work while the store cannot be read.
+            loss = DataLoss.NONE;
+        }
         Await.appliedEverywhere(cluster, accounts.del(request.argument(0)));
-        return Confirmation.of("user " + request.argument(0) + " deleted");
+        return Confirmation.of(
+                "user " + request.argument(0) + " deleted" + (loss.isEmpty() ? "" : ", with " + loss.describe()));
     }
 
     private UserImportResult importAll(ConsoleRequest request, boolean passwords) throws ConsoleException, IOException {

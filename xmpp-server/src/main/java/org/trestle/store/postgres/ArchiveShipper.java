@@ -83,6 +83,10 @@ final class ArchiveShipper {
             OperationBatch batch = await(store.locally(
                     copy -> copy.completeEngine().scan(shipped, head.sequence(), BATCH_BYTES),
                     new OperationBatch(List.of(), shipped, 0, 0)));
+            if (batch.through() < head.sequence()) {
+                // A backlog is read from old pages. A record that they have lost would later be evicted from all nodes.
+                store.requireIntact(head, shipped, batch.through());
+            }
             new PostgresWriter(sql, new RecordIds(head.seed()), timeout).apply(batch.operations());
             ShippingProgress.write(sql, head, batch.through());
             return batch.through();

@@ -34,6 +34,7 @@ import org.trestle.store.ArchiveQuery;
 import org.trestle.store.StoreException;
 import org.trestle.store.codec.RecordIds;
 import org.trestle.store.replica.ExternalArchiveStorage;
+import org.trestle.store.replica.LimitExcess;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.sqlite.StorageUsageTotals;
 
@@ -295,6 +296,13 @@ public final class PostgresArchiveStorage implements ExternalArchiveStorage, Aut
         return ArchiveEvictionWatermark.of(tables).time() == 0
                 ? CompletableFuture.completedFuture(local)
                 : read(reader -> reader.totals(owner, local));
+    }
+
+    @Override
+    public CompletionStage<LimitExcess> excess(long before, long maxArchiveBytes, LimitExcess local) {
+        return ArchiveEvictionWatermark.of(tables).time() == 0
+                ? CompletableFuture.completedFuture(local)
+                : read(reader -> reader.excess(before, maxArchiveBytes));
     }
 
     private interface Read<T> {

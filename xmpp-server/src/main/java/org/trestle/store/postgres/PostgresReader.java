@@ -19,6 +19,7 @@ import org.trestle.store.ArchiveRecord;
 import org.trestle.store.StoreException;
 import org.trestle.store.codec.RecordIds;
 import org.trestle.store.codec.RecordPosition;
+import org.trestle.store.replica.LimitExcess;
 import org.trestle.store.sqlite.StorageUsageTotals;
 
 /** Answers archive queries from the database. A page is one range of an index, so its cost does not depend on the size of the tables. */
@@ -191,6 +192,17 @@ final class PostgresReader {
                                 local.keyedRecords(),
                                 local.keyedBytes()),
                         Stream.ofNullable(owner).toArray())
+                .get(0);
+    }
+
+    LimitExcess excess(long before, long maxArchiveBytes) throws SQLException {
+        return sql.list(
+                        "SELECT (SELECT count(*) FROM trestle_records WHERE time < ?), "
+                                + "(SELECT sum(bytes - ?) FROM trestle_archives WHERE bytes > ?)",
+                        row -> new LimitExcess(row.getLong(1), row.getLong(2)),
+                        before,
+                        maxArchiveBytes,
+                        maxArchiveBytes)
                 .get(0);
     }
 }

@@ -44,12 +44,25 @@ public interface ExternalArchiveStorage {
      */
     CompletionStage<StorageUsageTotals> totals(@Nullable String owner, StorageUsageTotals local);
 
+    /**
+     * Returns what would be deleted if records expired before the time {@code before}, and archives had this quota.
+     *
+     * @param local the result according to the nodes' own stores; it is returned as is if no records have been evicted
+     *     to the external database
+     */
+    CompletionStage<LimitExcess> excess(long before, long maxArchiveBytes, LimitExcess local);
+
     /** The implementation for a cluster without an external database. All records stay on the nodes. */
     ExternalArchiveStorage NONE = new ExternalArchiveStorage() {
         @Override
         public CompletionStage<ArchivePage> query(
                 ArchiveQuery query, Function<ArchiveQuery, CompletionStage<ArchivePage>> local) {
             return local.apply(query);
+        }
+
+        @Override
+        public CompletionStage<LimitExcess> excess(long before, long maxArchiveBytes, LimitExcess local) {
+            return CompletableFuture.completedFuture(local);
         }
 
         @Override

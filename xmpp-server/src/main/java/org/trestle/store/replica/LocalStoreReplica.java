@@ -6,7 +6,9 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,9 +17,10 @@ import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.store.StoreException;
 import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.SequencedOperation;
+import org.trestle.store.sqlite.DigestRange;
 import org.trestle.store.sqlite.OperationBatch;
+import org.trestle.store.sqlite.SequenceGap;
 import org.trestle.store.sqlite.SqliteEngine;
-import org.trestle.store.sqlite.StoreDamageException;
 
 /**
  * This node's replica of the store: the open SQLite file, its commits, and recovery from write failures. The operations
@@ -36,6 +39,8 @@ public final class LocalStoreReplica {
     private static final long MAX_UNCOMMITTED_BYTES = 6 << 20;
     private static final long RETRY_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
     private static final int OPERATION_OVERHEAD_BYTES = 64;
+    private static final int MAX_PROBED_DIGESTS = 64;
+    private static final int TRANSFER_BATCH_BYTES = 1 << 20;
 
     /** An action that changes the file. */
     private interface Write {
@@ -43,6 +48,8 @@ public final class LocalStoreReplica {
     }
 
     private final StoreFiles files;
+    private final ReplicaCondition condition = new ReplicaCondition();
+    private final Map<Long, ReplicaDigest> probed = new LinkedHashMap<>();
     private final List<SequencedOperation> uncommitted = new ArrayList<>();
     private long uncommittedBytes;
     private long lastCommit = System.nanoTime();
@@ -50,7 +57,6 @@ public final class LocalStoreReplica {
     private @Nullable LatestStoreWritePosition head;
     private @Nullable SqliteEngine engine;
     private @Nullable String failure;
-    private @Nullable String damage;
 
     LocalStoreReplica(StoreFiles files) {
         this.files = files;
@@ -64,6 +70,7 @@ public final class LocalStoreReplica {
         if (engine == null) {
             throw new StoreException(StoreException.Reason.UNAVAILABLE, "the store of this node has failed");
         }
+        engine.setDamaged(isDamaged());
         return engine;
     }
 
@@ -76,6 +83,51 @@ public final class LocalStoreReplica {
             throw new StoreException(StoreException.Reason.UNAVAILABLE, "the store of this node is catching up");
         }
         return engine();
+    }
+
+    ReplicaCondition condition() {
+        return condition;
+    }
+
+    private boolean isDamaged() {
+        return condition.damage() != null;
+    }
+
+    /**
+     * Runs a task. If one of its statements fails, SQLite may have rolled back the open transaction, so the file is
+     * opened again and the uncommitted operations are repeated.
+     */
+    <T> T run(StoreTask<T> task) throws IOException, SQLException {
+        try {
+            return task.run(this);
+        } catch (SQLException cause) {
+            condition.failed(cause);
+            throw cause;
+        } finally {
+            if (engine != null && engine.hasFailed()) {
+                closeEngine();
+                reopen();
+                maintain();
+            }
+        }
+    }
+
+    /** Computes the digest of a range. Throws {@link StoreException} while operations are missing. */
+    ReplicaDigest digest(DigestRange range) throws SQLException {
+        SqliteEngine open = engine();
+        if (!open.hasAllOperations()) {
+            throw new StoreException(StoreException.Reason.UNAVAILABLE, "the store of this node is catching up");
+        }
+        return new ReplicaDigest(open.content().digest(range), open.head(), open.isComplete(), isDamaged());
+    }
+
+    /** Returns the digest that was computed for a {@link DigestProbe}. Throws {@link StoreException} if there is none. */
+    ReplicaDigest probedDigest(long id) {
+        ReplicaDigest digest = probed.remove(id);
+        if (digest == null) {
+            throw new StoreException(StoreException.Reason.UNAVAILABLE, "the digest was not computed");
+        }
+        return digest;
     }
 
     boolean hasFailed() {
@@ -106,10 +158,11 @@ public final class LocalStoreReplica {
         uncommitted.clear();
         uncommittedBytes = 0;
         failure = null;
-        damage = null;
+        condition.reset();
     }
 
-    private void reopen() {
+    /** Opens the closed file, and repeats the uncommitted operations. */
+    void reopen() {
         boolean opened = attempt(() -> {
             engine = files.open(head());
             for (SequencedOperation operation : uncommitted) {
@@ -133,6 +186,21 @@ public final class LocalStoreReplica {
         if (engine != null) {
             attempt(() -> store(operation));
         }
+        // A replayed probe is skipped, because the file is already past its position.
+        if (engine != null && engine.head() == operation.sequence() && DigestProbe.matches(operation.body())) {
+            answer(DigestProbe.decode(operation.body()));
+        }
+    }
+
+    private void answer(DigestProbe probe) {
+        try {
+            probed.put(probe.id(), run(copy -> digest(probe.range())));
+        } catch (IOException | SQLException | RuntimeException cause) {
+            LOG.debug("cannot compute a digest", cause);
+        }
+        if (probed.size() > MAX_PROBED_DIGESTS) {
+            probed.remove(probed.keySet().iterator().next());
+        }
     }
 
     private void store(SequencedOperation operation) throws IOException, SQLException {
@@ -152,7 +220,7 @@ public final class LocalStoreReplica {
         long reached = engine().head();
         closeEngine();
         files.delete(head().history());
-        damage = null;
+        condition.reset();
         engine = files.open(head());
         engine.startAfter(operation.sequence() - 1);
         engine.apply(operation);
@@ -230,52 +298,98 @@ public final class LocalStoreReplica {
     }
 
     /**
-     * Replaces the SQLite file with an empty one, to be filled from other nodes. If the old file is damaged, it is
-     * renamed and kept until the new one is complete.
+     * Replaces the SQLite file with an empty one, to be filled from other nodes. The old file is kept until the new one
+     * has been verified. If it is itself an unfinished replacement, it is deleted, and the file before it is kept.
+     *
+     * @param keep whether the disk has room to keep a file that is not damaged
      */
-    void restartEmpty() {
-        closeEngine();
+    void restartEmpty(boolean keep) {
+        boolean complete = engine != null && engine.isComplete();
+        close();
         attempt(() -> {
-            if (damage == null) {
-                files.delete(head().history());
-            } else {
-                files.setAside(head().history());
+            long history = head().history();
+            if (complete) {
+                files.deleteSetAside(history);
             }
-            startEmpty();
+            if ((keep || isDamaged()) && files.setAsideFiles(history).isEmpty()) {
+                files.setAside(history, complete && !isDamaged());
+            } else {
+                files.delete(history);
+            }
+            condition.reset();
+            engine = files.open(head());
+            engine.skipTo(head().sequence());
+            commitNow();
+            failure = null;
         });
     }
 
-    private void startEmpty() throws IOException, SQLException {
-        engine = files.open(head());
-        engine.skipTo(head().sequence());
-        commitNow();
-        failure = null;
-        damage = null;
+    /** Returns whether the disk has room for a second file of this size. */
+    boolean hasRoomForCopy() {
+        return engine == null || files.freeBytes() > engine.usedBytes();
+    }
+
+    /** Records that the copied records have been verified, and deletes the file that they replace. */
+    void markVerified() throws IOException {
+        engine().markVerified();
+        commit();
+        if (engine().isComplete() && !isDamaged()) {
+            files.deleteSetAside(head().history());
+        }
     }
 
     /**
-     * Marks this replica as complete, and accepts that its missing and unreadable records are lost. If the file is
-     * damaged, its readable records are first copied into a new file.
+     * Ends a rebuild that cannot finish, by returning to the intact file that it was to replace. That file first gets
+     * the operations since the rebuild began. Returns false if there is no such file.
+     */
+    boolean revertRebuild() throws SQLException {
+        Path file = files.previousFile(head().history());
+        if (file == null || engine().isComplete()) {
+            return false;
+        }
+        try (SqliteEngine previous = SqliteEngine.open(file, head().seed())) {
+            previous.skipTo(engine().head());
+            for (SequenceGap gap = previous.firstGap(); gap != null; gap = previous.firstGap()) {
+                OperationBatch batch = engine().scan(gap.after(), gap.through(), TRANSFER_BATCH_BYTES);
+                if (batch.operations().stream().anyMatch(operation -> OperationCodec.isClear(operation.body()))) {
+                    return false;
+                }
+                previous.fill(gap.after(), batch);
+            }
+            previous.markVerified();
+            previous.commit();
+        }
+        close();
+        attempt(() -> files.reinstatePrevious(head().history()));
+        reopen();
+        return true;
+    }
+
+    /**
+     * Marks this replica as complete, and accepts that its missing and unreadable records are lost. It first collects
+     * the readable records of a damaged file, and of the files that were set aside for a rebuild.
      */
     void acceptLoss() {
-        if (damage != null) {
+        if (engine == null || isDamaged() || !engine.isComplete()) {
             List<SequencedOperation> recent = List.copyOf(uncommitted);
-            closeEngine();
             attempt(() -> {
-                Path damaged = files.setAside(head().history());
-                engine = files.open(head());
-                if (damaged != null) {
-                    engine.salvage(damaged);
+                if (isDamaged()) {
+                    closeEngine();
+                    files.setAside(head().history(), false);
+                    engine = files.open(head());
                 }
+                for (Path file : files.setAsideFiles(head().history())) {
+                    engine().salvage(file);
+                }
+                // Close the gaps first, so that an operation is not stored again after it has been salvaged.
+                engine().abandonGaps();
                 for (SequencedOperation operation : recent) {
                     store(operation);
                 }
+                engine().abandonGaps();
                 failure = null;
-                damage = null;
+                condition.reset();
             });
-        }
-        if (engine != null) {
-            engine.abandonGaps();
         }
         commit();
     }
@@ -286,17 +400,9 @@ public final class LocalStoreReplica {
      */
     void deleteObsolete(Instant now, Instant deletionsBefore) throws IOException {
         SqliteEngine open = engine;
-        if (open != null && open.isComplete() && damage == null) {
+        if (open != null && open.isComplete() && !isDamaged()) {
             attempt(() -> open.forgetDeletions(deletionsBefore.toEpochMilli()));
             files.deleteObsolete(head().history(), now);
-        }
-    }
-
-    /** Marks the SQLite file as damaged if {@code cause} indicates corruption. */
-    void readFailed(Exception cause) {
-        if (StoreDamageException.isDamage(cause) && damage == null) {
-            damage = FailureCauses.describe(cause);
-            LOG.error("the store's file is damaged ({}); it is rebuilt if another node has a complete copy", damage);
         }
     }
 
@@ -305,8 +411,8 @@ public final class LocalStoreReplica {
             write.run();
             return true;
         } catch (IOException | SQLException | RuntimeException cause) {
-            readFailed(cause);
-            if (failure == null && damage == null) {
+            condition.failed(cause);
+            if (failure == null && !isDamaged()) {
                 LOG.error(
                         "cannot write the store: {}; the Raft log keeps the data, and the write is retried",
                         FailureCauses.describe(cause),
@@ -322,6 +428,8 @@ public final class LocalStoreReplica {
     StoreHealth health(long freeBytes) {
         long missing = engine == null ? 0 : engine.missing();
         long used = engine == null ? 0 : engine.usedBytes();
+        String damage = condition.damage();
+        String problem = damage != null ? damage : failure != null ? failure : condition.difference();
         StoreHealth.State state = damage != null
                 ? StoreHealth.State.DAMAGED
                 : failure != null
@@ -329,7 +437,7 @@ public final class LocalStoreReplica {
                         : engine == null || engine.isComplete()
                                 ? StoreHealth.State.COMPLETE
                                 : StoreHealth.State.CATCHING_UP;
-        return new StoreHealth(state, failure == null, missing, used, freeBytes, damage == null ? failure : damage);
+        return new StoreHealth(state, failure == null, missing, used, freeBytes, problem);
     }
 
     void close() {

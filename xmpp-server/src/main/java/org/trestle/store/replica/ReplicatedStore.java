@@ -25,6 +25,7 @@ import org.trestle.store.StoreListener;
 import org.trestle.store.StoreReader;
 import org.trestle.store.StoreRequester;
 import org.trestle.store.StoreWrite;
+import org.trestle.store.sqlite.DigestRange;
 import org.trestle.store.sqlite.StorageUsageTotals;
 
 /**
@@ -38,6 +39,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     private final Timers timers;
     private final StoreRpc rpc;
     private final StoreDiskSpaceGuard admission;
+    private final StoreScrubber scrubber;
     private final StoreCatchUp catchUp;
     private final StoreMaintenance maintenance;
     private final StoreMeters meters;
@@ -57,7 +59,8 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         this.timers = timers;
         rpc = new StoreRpc(cluster, worker);
         admission = new StoreDiskSpaceGuard(cluster, worker::health);
-        catchUp = new StoreCatchUp(worker, rpc, timers);
+        scrubber = new StoreScrubber(cluster, this, worker, rpc, timers, registry);
+        catchUp = new StoreCatchUp(worker, rpc, scrubber, timers);
         meters = new StoreMeters(worker, registry);
         quotas = new WriteQuotas(this, timers, registry);
         reads = new ReadAccounting(this, timers, registry);
@@ -66,9 +69,13 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         limitChanges = cluster.tables().watch(StoreLimits.TABLE, (before, after) -> maintenance.limitsChanged());
     }
 
-    /** Starts the periodic maintenance, and starts fetching any missed operations from other nodes. */
+    /** Starts the periodic maintenance and the scrub, and starts fetching any missed operations from other nodes. */
     public ReplicatedStore start() {
-        worker.onHealthChanged(catchUp::start);
+        worker.onHealthChanged(() -> {
+            catchUp.start();
+            scrubber.request();
+        });
+        scrubber.start();
         catchUp.start();
         maintenance.start();
         return this;
@@ -133,6 +140,17 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     public CompletionStage<StorageUsageTotals> totals(@Nullable String owner) {
         return locally(copy -> copy.completeEngine().totals(owner), StorageUsageTotals.NONE)
                 .thenCompose(local -> tier.totals(owner, local));
+    }
+
+    /** Returns what these limits would delete, including records that exist only in the external database. */
+    public CompletionStage<LimitExcess> excess(StoreLimits limits) {
+        long before = retentionStart(limits);
+        return locally(
+                        copy -> new LimitExcess(
+                                copy.completeEngine().countBefore(before),
+                                copy.completeEngine().bytesAbove(limits.archiveBytes())),
+                        LimitExcess.NONE)
+                .thenCompose(local -> tier.excess(before, limits.archiveBytes(), local));
     }
 
     private CompletionStage<ArchivePage> queryCopies(StoreRequester requester, ArchiveQuery query) {
@@ -243,12 +261,43 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     }
 
     /**
-     * Discards this node's replica of the store and copies it again from the other nodes. If no other node has a
-     * complete replica, it fails and changes nothing.
+     * Reads this node's whole replica at full speed, and compares its digests with the other members. Each member that
+     * finds damage on the way begins its repair. Blocks, and throws {@link StoreException} if the replica is incomplete.
+     *
+     * @param step runs after each step of a few milliseconds, for example to report progress
+     */
+    public StoreVerification verify(Runnable step) {
+        LatestStoreWritePosition head = head();
+        return head == null ? StoreVerification.EMPTY : scrubber.verify(head.history(), step);
+    }
+
+    /** Like {@link #verify}, but compares only the numbers of records in each archive and profile, which is quick. */
+    public StoreVerification compareCounters() {
+        LatestStoreWritePosition head = head();
+        return head == null
+                ? StoreVerification.EMPTY
+                : scrubber.pass(head.history(), () -> {}).compareCounters();
+    }
+
+    /**
+     * Throws {@link StoreException} if this node's replica is damaged in a range of sequence numbers, or lacks records
+     * there that another member has. Blocks.
+     */
+    public void requireIntact(LatestStoreWritePosition head, long after, long through) {
+        if (scrubber.pass(head.history(), () -> {}).lacksRecords(new DigestRange.Records(after, through))) {
+            scrubber.request();
+            throw new StoreException(
+                    StoreException.Reason.UNAVAILABLE, "the store of this node lacks records that another member has");
+        }
+    }
+
+    /**
+     * Copies this node's replica of the store again from the other nodes, and keeps the old file until the new one has
+     * been verified. If no other node has a complete replica, it fails and changes nothing.
      */
     public CompletionStage<Boolean> rebuild() {
         LatestStoreWritePosition head = head();
-        return head == null ? CompletableFuture.completedFuture(false) : catchUp.rebuild(head);
+        return head == null ? CompletableFuture.completedFuture(false) : catchUp.rebuild(head, false);
     }
 
     /**
@@ -286,6 +335,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         limitChanges.close();
         maintenance.close();
         catchUp.close();
+        scrubber.close();
         admission.close();
     }
 }

@@ -16,8 +16,9 @@ import org.trestle.store.sqlite.SequenceGap;
 
 /**
  * Brings this node's replica of the store up to date by fetching missed operations from other nodes, one batch at a
- * time, while the node stays in service. Progress is saved with the data, so catch-up resumes after a restart. A
- * damaged replica is rebuilt once another node has a complete one. Thread-safe.
+ * time, while the node stays in service. Progress is saved with the data, so catch-up resumes after a restart. The
+ * replica counts as complete only after the result has been compared with another member. A damaged replica is rebuilt
+ * once another node has a complete one. Thread-safe.
  */
 final class StoreCatchUp {
     private static final Logger LOG = LoggerFactory.getLogger(StoreCatchUp.class);
@@ -35,14 +36,20 @@ final class StoreCatchUp {
      */
     private static final int STALLED_AFTER_FAILURES = 5;
 
+    /** How often the store is copied again because the result did not match, before catch-up counts as stalled. */
+    private static final int MAX_REPEATED_COPIES = 2;
+
     private final StoreWorker worker;
     private final StoreRpc rpc;
+    private final StoreScrubber scrubber;
     private final Timers timers;
     private final AtomicBoolean active = new AtomicBoolean();
     private final AtomicInteger failures = new AtomicInteger();
+    private final AtomicInteger repeatedCopies = new AtomicInteger();
     private volatile boolean closed;
 
-    StoreCatchUp(StoreWorker worker, StoreRpc rpc, Timers timers) {
+    StoreCatchUp(StoreWorker worker, StoreRpc rpc, StoreScrubber scrubber, Timers timers) {
+        this.scrubber = scrubber;
         this.worker = worker;
         this.rpc = rpc;
         this.timers = timers;
@@ -78,6 +85,7 @@ final class StoreCatchUp {
                 LOG.info("the store of this node is complete");
             }
             failures.set(0);
+            repeatedCopies.set(0);
             active.set(false);
             start();
             return;
@@ -87,8 +95,11 @@ final class StoreCatchUp {
             return;
         }
         long started = timers.nanos();
-        CompletionStage<Boolean> progressed =
-                worker.health().state() == StoreHealth.State.DAMAGED ? rebuild(head) : copyBatch(head);
+        CompletionStage<Boolean> progressed = worker.health().state() == StoreHealth.State.DAMAGED
+                ? rebuild(head, true)
+                : copyBatch(head)
+                        .exceptionallyCompose(failure ->
+                                isStalled() ? revertRebuild(head, failure) : CompletableFuture.failedFuture(failure));
         progressed.whenComplete((copied, failure) -> {
             failures.updateAndGet(count -> failure == null ? 0 : count + 1);
             Duration pause = failure != null || !copied
@@ -99,8 +110,8 @@ final class StoreCatchUp {
     }
 
     /**
-     * Copies one batch of missed operations from another node. Completes with false if none are missing, so that only
-     * local background work remains.
+     * Copies one batch of missed operations from another node. If none are missing, it verifies the result.
+     * Completes with false if only local background work remains.
      */
     private CompletionStage<Boolean> copyBatch(LatestStoreWritePosition head) {
         return worker.submit(
@@ -108,10 +119,49 @@ final class StoreCatchUp {
                         0,
                         copy -> Optional.ofNullable(copy.engine().firstGap()))
                 .thenCompose(gap -> gap.isEmpty()
-                        ? CompletableFuture.completedFuture(false)
+                        ? verify(head)
                         : rpc.copy(head.history(), gap.get())
                                 .thenCompose(batch ->
                                         worker.submit(head.history(), 0, copy -> store(copy, gap.get(), batch))));
+    }
+
+    private CompletionStage<Boolean> verify(LatestStoreWritePosition head) {
+        return worker.submit(
+                        head.history(),
+                        0,
+                        copy -> copy.engine().hasAllOperations()
+                                && !copy.engine().isComplete())
+                .thenCompose(due -> due
+                        ? scrubber.verifyCopy(head.history()).thenCompose(verdict -> actOn(verdict, head))
+                        : CompletableFuture.completedFuture(false));
+    }
+
+    private CompletionStage<Boolean> actOn(VerificationPass.CopyVerdict verdict, LatestStoreWritePosition head) {
+        if (verdict == VerificationPass.CopyVerdict.MATCHES) {
+            return worker.submit(head.history(), 0, copy -> {
+                copy.markVerified();
+                return true;
+            });
+        }
+        if (verdict == VerificationPass.CopyVerdict.DIFFERS && repeatedCopies.get() < MAX_REPEATED_COPIES) {
+            LOG.warn("the records that this node has copied do not match the store of another member");
+            repeatedCopies.incrementAndGet();
+            return rebuild(head, false);
+        }
+        return CompletableFuture.failedFuture(StoreRpc.noCopy());
+    }
+
+    /** Returns to the intact file that a stalled rebuild was to replace. Fails with {@code stall} if there is none. */
+    private CompletionStage<Boolean> revertRebuild(LatestStoreWritePosition head, Throwable stall) {
+        return worker.submit(head.history(), 0, LocalStoreReplica::revertRebuild)
+                .thenCompose(reverted -> {
+                    if (!reverted) {
+                        return CompletableFuture.failedFuture(stall);
+                    }
+                    LOG.warn(
+                            "no other member can supply the store; this node has returned to the copy that it had before the rebuild");
+                    return CompletableFuture.completedFuture(true);
+                });
     }
 
     private static boolean store(LocalStoreReplica copy, SequenceGap gap, OperationBatch batch) {
@@ -122,7 +172,7 @@ final class StoreCatchUp {
         }
         if (batch.forgottenThrough() > gap.since()) {
             LOG.warn("this node was absent for longer than deletions are remembered; it copies the whole store");
-            copy.restartEmpty();
+            copy.restartEmpty(copy.hasRoomForCopy());
         } else {
             copy.fill(gap.after(), batch);
         }
@@ -130,10 +180,12 @@ final class StoreCatchUp {
     }
 
     /**
-     * Discards this node's replica so that it is copied again from the other nodes. Fails, and discards nothing, if no
+     * Sets this node's replica aside so that it is copied again from the other nodes. Fails, and changes nothing, if no
      * other node has a complete replica.
+     *
+     * @param onlyIfDamaged whether to do nothing if the replica is no longer damaged when the other nodes have answered
      */
-    CompletionStage<Boolean> rebuild(LatestStoreWritePosition head) {
+    CompletionStage<Boolean> rebuild(LatestStoreWritePosition head, boolean onlyIfDamaged) {
         CompletionStage<Boolean> found = CompletableFuture.completedFuture(false);
         for (NodeId peer : rpc.peers()) {
             found = found.thenCombine(
@@ -142,8 +194,11 @@ final class StoreCatchUp {
         }
         return found.thenCompose(complete -> complete
                 ? worker.submit(head.history(), 0, copy -> {
+                    if (onlyIfDamaged && copy.condition().damage() == null) {
+                        return false;
+                    }
                     LOG.warn("the store of this node is rebuilt from the other nodes");
-                    copy.restartEmpty();
+                    copy.restartEmpty(true);
                     return true;
                 })
                 : CompletableFuture.failedFuture(StoreRpc.noCopy()));

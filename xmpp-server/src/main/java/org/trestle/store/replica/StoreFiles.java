@@ -28,6 +28,7 @@ final class StoreFiles {
 
     private static final String DATABASE = ".db";
     private static final String DAMAGED = ".damaged";
+    private static final String PREVIOUS = ".previous";
     private static final String FORK = ".fork";
 
     /**
@@ -95,22 +96,60 @@ final class StoreFiles {
     }
 
     /**
-     * Renames a damaged SQLite file, which must be closed, and returns its new path. The renamed file is kept until the
-     * store is complete again.
+     * Renames the SQLite file, which must be closed, so that it is kept until its replacement has been verified. It never
+     * overwrites a file that was set aside earlier.
+     *
+     * @param intact whether the node may return to the file
      */
-    @Nullable
-    Path setAside(long history) throws IOException {
-        if (directory == null) {
-            return null;
+    void setAside(long history, boolean intact) throws IOException {
+        if (directory != null) {
+            String suffix = intact ? PREVIOUS : DAMAGED;
+            for (int number = 2; existing(history, suffix) != null; number++) {
+                suffix = DAMAGED + "-" + number;
+            }
+            move(file(directory, history, DATABASE), file(directory, history, suffix));
         }
-        Path damaged = file(directory, history, DAMAGED);
-        Files.deleteIfExists(Path.of(damaged + "-wal"));
-        move(file(directory, history, DATABASE), damaged);
-        return damaged;
+    }
+
+    /** Returns the files that are kept until their replacement has been verified. */
+    List<Path> setAsideFiles(long history) throws IOException {
+        if (directory == null || !Files.isDirectory(directory)) {
+            return List.of();
+        }
+        String names = HexFormat.of().toHexDigits(history) + "\\.(previous|damaged(-\\d+)?)";
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(file -> file.getFileName().toString().matches(names))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    /** Returns the file that was set aside while it was intact, or null if there is none. */
+    @Nullable
+    Path previousFile(long history) {
+        return existing(history, PREVIOUS);
+    }
+
+    private @Nullable Path existing(long history, String suffix) {
+        Path file = directory == null ? null : file(directory, history, suffix);
+        return file != null && Files.exists(file) ? file : null;
+    }
+
+    /** Replaces the SQLite file with the {@linkplain #previousFile previous one}. Both must be closed. */
+    void reinstatePrevious(long history) throws IOException {
+        if (directory != null) {
+            Files.deleteIfExists(file(directory, history, DATABASE + "-wal"));
+            move(file(directory, history, PREVIOUS), file(directory, history, DATABASE));
+        }
+    }
+
+    /** Deletes all files that were set aside. */
+    void deleteSetAside(long history) throws IOException {
+        deleteObsolete(history, Instant.EPOCH);
     }
 
     /**
-     * Deletes the damaged files that were set aside. Also deletes the files from former clusters once they have been
+     * Deletes the files that were set aside. Also deletes the files from former clusters once they have been
      * unchanged for {@link #FORMER_FILE_RETENTION}.
      */
     void deleteObsolete(long history, Instant now) throws IOException {
@@ -122,7 +161,10 @@ final class StoreFiles {
             for (Path file : files.toList()) {
                 boolean obsolete = file.toString().startsWith(current)
                         ? file.toString().startsWith(current + DAMAGED)
-                        : file.getFileName().toString().matches("[0-9a-f]{16}\\.(db|damaged|fork)(-wal)?")
+                                || file.toString().startsWith(current + PREVIOUS)
+                        : file.getFileName()
+                                        .toString()
+                                        .matches("[0-9a-f]{16}\\.(db|damaged(-\\d+)?|previous|fork)(-wal)?")
                                 && Files.getLastModifiedTime(file)
                                         .toInstant()
                                         .isBefore(now.minus(FORMER_FILE_RETENTION));

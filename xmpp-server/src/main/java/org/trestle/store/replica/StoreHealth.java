@@ -11,7 +11,8 @@ import org.trestle.store.codec.StoreEncoder;
  * @param missing the number of operations that the replica has missed and must fetch from another node
  * @param usedBytes the size of the data in the SQLite file
  * @param freeBytes the free space of the file system that holds the file
- * @param problem why the replica is {@link State#FAILED} or {@link State#DAMAGED}
+ * @param problem why the replica is {@link State#FAILED} or {@link State#DAMAGED}, or how a complete replica differs
+ *     from other members
  */
 public record StoreHealth(
         State state,

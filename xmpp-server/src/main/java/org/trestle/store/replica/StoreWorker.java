@@ -211,7 +211,7 @@ final class StoreWorker {
             long sequence = head.sequence() - records.size();
             long bytes = queuedBytes;
             for (byte[] record : records) {
-                byte[] body = OperationCodec.isNotice(record) ? EMPTY_NOTICE : record;
+                byte[] body = OperationCodec.isNotice(record) && !DigestProbe.matches(record) ? EMPTY_NOTICE : record;
                 queue.add(new SequencedOperation(++sequence, head.time(), body));
                 bytes += body.length + OPERATION_OVERHEAD_BYTES;
             }
@@ -392,13 +392,15 @@ final class StoreWorker {
         T value = null;
         StoreException failure = null;
         try {
-            value = task.task.run(copy);
+            value = copy.run(task.task);
         } catch (StoreException refused) {
             failure = refused;
         } catch (IOException | SQLException | RuntimeException cause) {
-            copy.readFailed(cause);
             LOG.debug("a task of the store failed", cause);
-            failure = unavailable("the store cannot be read: " + FailureCauses.describe(cause));
+            failure = new StoreException(
+                    StoreException.Reason.UNAVAILABLE,
+                    "the store cannot be read: " + FailureCauses.describe(cause),
+                    cause);
         }
         // Publish the health before the result completes, so that the caller sees the task's effect on it.
         publishHealth();

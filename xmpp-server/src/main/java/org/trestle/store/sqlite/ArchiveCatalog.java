@@ -100,6 +100,17 @@ final class ArchiveCatalog {
                 max);
     }
 
+    long bytesAbove(long maxBytes) throws SQLException {
+        save();
+        return database.number("SELECT sum(bytes - ?1) FROM archives WHERE detached = 0 AND bytes > ?1", maxBytes);
+    }
+
+    long countEntriesBefore(long time) throws SQLException {
+        return database.number(
+                "SELECT count(*) FROM archives a CROSS JOIN entries e WHERE a.detached = 0 AND e.archive = a.id AND e.time < ?",
+                time);
+    }
+
     /**
      * Marks an archive as deleted, so that no operation sees it and its name can be reused at once. Its records are
      * removed later in the background.

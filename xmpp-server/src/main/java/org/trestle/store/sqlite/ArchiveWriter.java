@@ -2,7 +2,9 @@ package org.trestle.store.sqlite;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveIdentifier;
@@ -22,10 +24,12 @@ final class ArchiveWriter {
     static final int ENTRY_OVERHEAD_BYTES = 128;
 
     private static final int BATCH_RECORDS = 200;
+    private static final int MAX_SIZE_CHECKED_ARCHIVES = 1_000;
 
     private final SqliteDatabase database;
     private final ArchiveCatalog catalog;
     private final SqliteArchiveReader reader;
+    private final Set<Long> sizeChecked = new HashSet<>();
     private boolean hasDetached = true;
 
     ArchiveWriter(SqliteDatabase database, ArchiveCatalog catalog, SqliteArchiveReader reader) {
@@ -94,9 +98,16 @@ final class ArchiveWriter {
         return archive;
     }
 
-    void replace(StoreOperation.Replace replace, long by) throws SQLException {
+    /**
+     * @param repeated whether later operations have been applied already. One of them may have removed the record from
+     *     the archive that {@code replace} names, while another archive still shares it
+     */
+    void replace(StoreOperation.Replace replace, long by, boolean repeated) throws SQLException {
         Counters archive = catalog.find(replace.archive());
         RecordPosition position = archive == null ? null : reader.find(archive, replace.id());
+        if (position == null && repeated) {
+            position = reader.findUnlisted(replace.archive(), replace.id());
+        }
         if (position == null || position.sequence() > by) {
             return;
         }
@@ -229,6 +240,28 @@ final class ArchiveWriter {
         return last;
     }
 
+    /**
+     * Verifies that an archive's recorded size is not above the size of its records. A damaged counter on the leader
+     * would otherwise make all nodes trim the archive. This reads one page for each record, so it is done only once for
+     * an archive, and only if the archive is far above its quota.
+     */
+    void checkSize(Counters archive, long maxBytes) throws SQLException {
+        if (archive.bytes - maxBytes <= maxBytes / 8 || sizeChecked.contains(archive.id)) {
+            return;
+        }
+        long limit = database.number(
+                "SELECT sum(length(r.body) + " + ENTRY_OVERHEAD_BYTES
+                        + ") FROM entries e JOIN records r ON r.sequence = e.sequence WHERE e.archive = ?",
+                archive.id);
+        if (archive.bytes > limit) {
+            throw new StoreDamageException("archive " + archive.id + " is listed with a wrong size");
+        }
+        if (sizeChecked.size() >= MAX_SIZE_CHECKED_ARCHIVES) {
+            sizeChecked.clear();
+        }
+        sizeChecked.add(archive.id);
+    }
+
     /** Returns the archive with this name if it contains the record at {@code position}, and otherwise null. */
     @Nullable
     Counters listing(ArchiveIdentifier name, RecordPosition position) throws SQLException {
@@ -297,7 +330,7 @@ final class ArchiveWriter {
                 stored.sequence());
     }
 
-    private static List<ArchiveEntry> entries(StoreOperation record) {
+    static List<ArchiveEntry> entries(StoreOperation record) {
         return record instanceof StoreOperation.Import imported
                 ? imported.listings().stream()
                         .map(StoreOperation.Listing::entry)
@@ -305,7 +338,7 @@ final class ArchiveWriter {
                 : ((StoreOperation.Append) record).entries();
     }
 
-    private static byte[] payload(StoreOperation record) {
+    static byte[] payload(StoreOperation record) {
         return record instanceof StoreOperation.Import imported
                 ? imported.payload()
                 : ((StoreOperation.Append) record).payload();

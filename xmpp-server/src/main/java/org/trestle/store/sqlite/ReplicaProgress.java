@@ -37,6 +37,9 @@ final class ReplicaProgress {
      */
     long forgottenThrough;
 
+    /** Whether this replica has copied records from another node, and has not compared the result with a member yet. */
+    boolean unverified;
+
     private final SqliteDatabase database;
     private final List<SequenceGap> gaps = new ArrayList<>();
 
@@ -51,12 +54,13 @@ final class ReplicaProgress {
         redoAfter = saved.getOrDefault("redo_after", NO_REDO);
         sourceHead = saved.getOrDefault("source_head", 0L);
         forgottenThrough = saved.getOrDefault("forgotten_through", 0L);
+        unverified = saved.getOrDefault("unverified", 0L) != 0;
         gaps.addAll(database.list(
                 "SELECT after, through, since FROM gaps ORDER BY through",
                 row -> new SequenceGap(row.getLong(1), row.getLong(2), row.getLong(3))));
     }
 
-    boolean isComplete() {
+    boolean hasAllOperations() {
         return gaps.isEmpty() && redoAfter == NO_REDO && head >= sourceHead;
     }
 
@@ -116,11 +120,13 @@ final class ReplicaProgress {
 
     void save() throws SQLException {
         database.update(
-                "REPLACE INTO progress VALUES ('head', ?), ('redo_after', ?), ('source_head', ?), ('forgotten_through', ?)",
+                "REPLACE INTO progress VALUES ('head', ?), ('redo_after', ?), ('source_head', ?), ('forgotten_through', ?), "
+                        + "('unverified', ?)",
                 head,
                 redoAfter,
                 sourceHead,
-                forgottenThrough);
+                forgottenThrough,
+                unverified ? 1 : 0);
         database.update("DELETE FROM gaps");
         for (SequenceGap gap : gaps) {
             database.update("INSERT INTO gaps VALUES (?, ?, ?)", gap.after(), gap.through(), gap.since());

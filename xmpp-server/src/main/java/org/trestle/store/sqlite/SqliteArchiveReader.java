@@ -85,6 +85,19 @@ final class SqliteArchiveReader {
                 id);
     }
 
+    /** Returns the position of the record that had this ID in an archive, if any archive still has the record. */
+    @Nullable
+    RecordPosition findUnlisted(ArchiveIdentifier archive, String id) throws SQLException {
+        RecordPosition position = ids.position(archive, id);
+        return position == null
+                ? null
+                : database.first(
+                        "SELECT time, sequence FROM records WHERE sequence = ? AND time = ?",
+                        SqliteArchiveReader::position,
+                        position.sequence(),
+                        position.time());
+    }
+
     static RecordPosition position(ResultSet row) throws SQLException {
         return new RecordPosition(row.getLong(1), row.getLong(2));
     }
@@ -113,6 +126,13 @@ final class SqliteArchiveReader {
         long total = 0;
         if (query.ids().isEmpty()) {
             reader.read(page);
+            if (reader.complete
+                    && !query.isFiltered()
+                    && page.equals(filter)
+                    && reader.records.size() != archive.records) {
+                throw new StoreDamageException("archive " + archive.id + " lists " + reader.records.size() + " of "
+                        + archive.records + " records");
+            }
             total = !query.isFiltered()
                     ? archive.records
                     : query.counted() ? reader.count(filter) : ArchivePage.NOT_COUNTED;

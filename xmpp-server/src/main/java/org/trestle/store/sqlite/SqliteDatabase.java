@@ -17,6 +17,9 @@ import org.sqlite.JDBC;
 /**
  * The only connection to the store's SQLite file, with its prepared statements. A transaction is always open, and reads
  * see its uncommitted changes. Commits can be infrequent, because the Raft log keeps writes durable until then.
+ *
+ * <p>SQLite may roll the transaction back when any statement fails, including a read. After a failure, the connection
+ * therefore refuses all writes and commits, which would record progress for changes that are gone.
  */
 final class SqliteDatabase implements AutoCloseable {
     static final int PAGE_BYTES = 4096;
@@ -46,8 +49,15 @@ final class SqliteDatabase implements AutoCloseable {
         boolean visit(ResultSet row) throws SQLException;
     }
 
+    /** A statement or a commit, which returns the number of changed rows. */
+    private interface Write {
+        int run() throws SQLException;
+    }
+
     private final Connection connection;
     private final Map<String, PreparedStatement> statements = new HashMap<>();
+
+    private boolean failed;
 
     private SqliteDatabase(Connection connection) {
         this.connection = connection;
@@ -75,14 +85,33 @@ final class SqliteDatabase implements AutoCloseable {
 
     /** Runs one or more SQL statements to completion, without caching a prepared statement. */
     void execute(String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.executeUpdate(sql);
-        }
+        write(() -> {
+            try (Statement statement = connection.createStatement()) {
+                return statement.executeUpdate(sql);
+            }
+        });
     }
 
     /** Runs a statement and returns the number of rows that it changed. */
     int update(String sql, Object... arguments) throws SQLException {
-        return bind(sql, arguments).executeUpdate();
+        return write(() -> bind(sql, arguments).executeUpdate());
+    }
+
+    private int write(Write write) throws SQLException {
+        if (failed) {
+            throw new SQLException("an earlier error may have rolled the transaction back");
+        }
+        try {
+            return write.run();
+        } catch (SQLException failure) {
+            failed = true;
+            throw failure;
+        }
+    }
+
+    /** Returns whether a statement has failed, so that the file must be opened again. */
+    boolean hasFailed() {
+        return failed;
     }
 
     void visit(String sql, RowVisitor visitor, Object... arguments) throws SQLException {
@@ -121,6 +150,8 @@ final class SqliteDatabase implements AutoCloseable {
      * Returns {@code failure} for the caller to throw.
      */
     private SQLException discard(String sql, SQLException failure) {
+        // A StoreDamageException comes from a visitor's own check, and leaves the transaction intact.
+        failed |= !(failure instanceof StoreDamageException);
         PreparedStatement statement = statements.remove(sql);
         try {
             if (statement != null) {
@@ -146,7 +177,10 @@ final class SqliteDatabase implements AutoCloseable {
 
     /** Commits the transaction and flushes it to the disk. */
     void commit() throws SQLException {
-        connection.commit();
+        write(() -> {
+            connection.commit();
+            return 0;
+        });
     }
 
     /**
@@ -154,9 +188,12 @@ final class SqliteDatabase implements AutoCloseable {
      * remain in that log.
      */
     void commitAndTruncateLog() throws SQLException {
-        connection.setAutoCommit(true);
-        execute("PRAGMA wal_checkpoint(TRUNCATE)");
-        connection.setAutoCommit(false);
+        write(() -> {
+            connection.setAutoCommit(true);
+            execute("PRAGMA wal_checkpoint(TRUNCATE)");
+            connection.setAutoCommit(false);
+            return 0;
+        });
     }
 
     /** Closes the file and discards the open transaction. */

@@ -21,8 +21,8 @@ import org.trestle.store.codec.SequencedOperation;
  * One node's replica of the store, in SQLite. Missed operations may be applied late, out of order. The result is the
  * same as in order, because all deletions that follow them in the sequence are then applied again.
  *
- * <p>If a method that writes throws {@link SQLException}, the caller must close the engine, which discards everything
- * since the last commit.
+ * <p>If a method that writes throws {@link SQLException}, or if {@link #hasFailed} returns true after a read, the caller
+ * must close the engine, which discards everything since the last commit.
  */
 public final class SqliteEngine implements AutoCloseable {
     private static final int REDO_BATCH = 50;
@@ -43,6 +43,9 @@ public final class SqliteEngine implements AutoCloseable {
     private final ArchiveWriter writer;
     private final KeyValueTable keyed;
     private final ArchiveExporter exporter;
+    private final ContentInspector content;
+    private final StructureInspector structure;
+    private boolean damaged;
     private boolean changed;
     private boolean deleted;
     private long freePages;
@@ -57,6 +60,8 @@ public final class SqliteEngine implements AutoCloseable {
         writer = new ArchiveWriter(database, catalog, reader);
         keyed = new KeyValueTable(database);
         exporter = new ArchiveExporter(database, writer, new RecordIds(seed));
+        content = new ContentInspector(database, catalog, reader);
+        structure = new StructureInspector(database, catalog);
         measure();
     }
 
@@ -71,12 +76,45 @@ public final class SqliteEngine implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns whether this replica has applied all operations up to its {@link #head}, without gaps. Reads are correct
-     * only then.
-     */
+    /** Returns whether this replica {@linkplain #hasAllOperations has all operations} and is verified. Reads need both. */
     public boolean isComplete() {
-        return progress.isComplete();
+        return progress.hasAllOperations() && !progress.unverified;
+    }
+
+    /** Returns whether this replica has applied or copied all operations up to its {@link #head}. */
+    public boolean hasAllOperations() {
+        return progress.hasAllOperations();
+    }
+
+    /** Records that the operations which were copied from other nodes have been verified. */
+    public void markVerified() {
+        changed |= progress.unverified;
+        progress.unverified = false;
+    }
+
+    /** While the file is damaged, it is no source for other copies, and each read first checks for lost rows. */
+    public void setDamaged(boolean now) {
+        damaged = now;
+    }
+
+    /** Returns whether a statement has failed, after which SQLite may have discarded the uncommitted changes. */
+    public boolean hasFailed() {
+        return database.hasFailed();
+    }
+
+    public ContentInspector content() {
+        return content;
+    }
+
+    public StructureInspector structure() {
+        return structure;
+    }
+
+    /** Reports damage if the file claims operations beyond the cluster's latest one, which it would then skip. */
+    public void requireAtMost(long latest) throws SQLException {
+        if (progress.head > latest) {
+            throw new StoreDamageException("it claims " + progress.head + " operations, but there are " + latest);
+        }
     }
 
     public long head() {
@@ -144,6 +182,7 @@ public final class SqliteEngine implements AutoCloseable {
     public void fill(long after, OperationBatch batch) throws SQLException {
         if (progress.fill(after, batch.through())) {
             changed = true;
+            progress.unverified = true;
             progress.sourceHead = Math.max(progress.sourceHead, batch.head());
             progress.forgottenThrough = Math.max(progress.forgottenThrough, batch.forgottenThrough());
             for (SequencedOperation operation : batch.operations()) {
@@ -161,17 +200,21 @@ public final class SqliteEngine implements AutoCloseable {
             progress.fill(gap.after(), gap.through());
         }
         progress.sourceHead = 0;
+        progress.unverified = false;
         changed = true;
     }
 
     /**
-     * Copies the readable rows of a damaged SQLite file into this replica, which must be empty. The replica then
-     * continues from the highest sequence number among those rows.
+     * Adds the readable rows of another SQLite file that this replica lacks, and advances to the highest sequence number
+     * among them. All deletions are then applied again.
      */
-    public void salvage(Path damaged) throws SQLException {
-        StoreSalvage.read(damaged, operation -> {
-            startAfter(operation.sequence());
-            store(operation);
+    public void salvage(Path other) throws SQLException {
+        long clearedAt = StoreSalvage.clearedAt(database);
+        StoreSalvage.read(other, operation -> {
+            if (operation.sequence() > clearedAt && !StoreSalvage.contains(database, operation.sequence())) {
+                startAfter(operation.sequence());
+                store(operation);
+            }
         });
         progress.redoAfter = 0;
         // The damaged rows may have included entries in the list of past deletions, so declare that whole list as
@@ -195,14 +238,14 @@ public final class SqliteEngine implements AutoCloseable {
                     stored.time(),
                     stored.checksum(),
                     stored.body());
-            delete(operation, stored.sequence());
+            delete(operation, stored.sequence(), false);
         }
     }
 
-    private void delete(StoreOperation operation, long by) throws SQLException {
+    private void delete(StoreOperation operation, long by, boolean repeated) throws SQLException {
         deleted = true;
         if (operation instanceof StoreOperation.Replace replace) {
-            writer.replace(replace, by);
+            writer.replace(replace, by, repeated);
         } else if (operation instanceof StoreOperation.Remove remove) {
             writer.remove(remove, by);
         } else if (operation instanceof StoreOperation.Trim trim) {
@@ -229,6 +272,9 @@ public final class SqliteEngine implements AutoCloseable {
      * missed.
      */
     public OperationBatch scan(long after, long last, int maxBytes) throws SQLException {
+        if (damaged) {
+            throw new StoreException(StoreException.Reason.UNAVAILABLE, "the store of this node is damaged");
+        }
         long through = Math.min(last, progress.availableThrough(after));
         if (through <= after && last > after) {
             throw new StoreException(StoreException.Reason.UNAVAILABLE, "this node lacks operation " + (after + 1));
@@ -239,6 +285,11 @@ public final class SqliteEngine implements AutoCloseable {
                 SCAN,
                 row -> {
                     SequencedOperation operation = StoreOperationRowReader.verified(row);
+                    if (!operations.isEmpty()
+                            && operation.sequence()
+                                    <= operations.get(operations.size() - 1).sequence()) {
+                        throw new StoreDamageException("record " + operation.sequence() + " is out of order");
+                    }
                     operations.add(operation);
                     bytes[0] += operation.body().length;
                     return bytes[0] < maxBytes;
@@ -257,6 +308,9 @@ public final class SqliteEngine implements AutoCloseable {
     }
 
     public ArchivePage query(ArchiveQuery query) throws SQLException {
+        if (damaged) {
+            structure.checkArchive(query.archive());
+        }
         return reader.query(query);
     }
 
@@ -265,6 +319,9 @@ public final class SqliteEngine implements AutoCloseable {
      * the replicated tables.
      */
     public KeyValueQueryResult read(KeyValueQuery query) throws SQLException {
+        if (damaged) {
+            structure.checkOwner(query.owner());
+        }
         return keyed.read(query);
     }
 
@@ -294,13 +351,21 @@ public final class SqliteEngine implements AutoCloseable {
         return totals == null ? StorageUsageTotals.NONE : totals;
     }
 
-    /**
-     * Returns whether the limits require a deletion: some record is older than {@code before}, or some archive is
-     * larger than {@code maxArchiveBytes}.
-     */
-    public boolean hasOverdueRecords(long before, long maxArchiveBytes) throws SQLException {
-        return hasRecordsBefore(before)
-                || !catalog.largerThan(maxArchiveBytes, 1).isEmpty();
+    /** Returns the number of archive entries that are older than {@code before}. It scans an index. */
+    public long countBefore(long before) throws SQLException {
+        return hasRecordsBefore(before) ? catalog.countEntriesBefore(before) : 0;
+    }
+
+    /** Returns the number of stored records whose sequence numbers are above {@code sequence}. */
+    public long countAfter(long sequence) throws SQLException {
+        return database.number(
+                "SELECT (SELECT count(*) FROM records WHERE sequence > ?1) + (SELECT count(*) FROM keyed WHERE sequence > ?1)",
+                sequence);
+    }
+
+    /** Returns the number of bytes by which the archives exceed a quota, in total. */
+    public long bytesAbove(long maxArchiveBytes) throws SQLException {
+        return catalog.bytesAbove(maxArchiveBytes);
     }
 
     private boolean hasRecordsBefore(long time) throws SQLException {
@@ -329,6 +394,7 @@ public final class SqliteEngine implements AutoCloseable {
         List<StoreOperation> trims = new ArrayList<>();
         List<ArchiveCatalog.Counters> oversized = catalog.largerThan(maxArchiveBytes, maxRecords / 100);
         for (ArchiveCatalog.Counters archive : oversized) {
+            writer.checkSize(archive, maxArchiveBytes);
             RecordPosition through =
                     writer.trimPosition(archive, archive.bytes - maxArchiveBytes, maxRecords / oversized.size());
             if (through != null) {
@@ -399,7 +465,7 @@ public final class SqliteEngine implements AutoCloseable {
                     StoreOperationRowReader::verified,
                     progress.redoAfter);
             for (SequencedOperation deletion : deletions) {
-                delete(deletion.decode(), deletion.sequence());
+                delete(deletion.decode(), deletion.sequence(), true);
             }
             progress.redoAfter = deletions.size() < REDO_BATCH
                     ? ReplicaProgress.NO_REDO

@@ -6,6 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.SequencedOperation;
 
 /** Reads the intact rows of a damaged file. It uses no index, and skips over the pages that it cannot read. */
@@ -40,6 +41,21 @@ final class StoreSalvage {
                 readTable(database, table, receiver);
             }
         }
+    }
+
+    /** Returns whether a replica has the row of the operation with this sequence number. */
+    static boolean contains(SqliteDatabase database, long sequence) throws SQLException {
+        return database.number(
+                        "SELECT 1 FROM records WHERE sequence = ?1 UNION ALL SELECT 1 FROM keyed WHERE sequence = ?1 "
+                                + "UNION ALL SELECT 1 FROM deletions WHERE sequence = ?1",
+                        sequence)
+                == 1;
+    }
+
+    /** Returns the sequence number of the Clear operation with which a replica begins, or 0 if there is none. */
+    static long clearedAt(SqliteDatabase database) throws SQLException {
+        SequencedOperation first = next(database, "deletions", 0);
+        return first != null && OperationCodec.isClear(first.body()) ? first.sequence() : 0;
     }
 
     private static void readTable(SqliteDatabase database, String table, Receiver receiver) throws SQLException {

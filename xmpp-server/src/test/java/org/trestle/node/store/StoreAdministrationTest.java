@@ -95,7 +95,7 @@ final class StoreAdministrationTest extends StoreFixture {
                 .commit());
         chat("kept");
         cluster.advance(Duration.ofDays(3));
-        StoreCommands commands = new StoreCommands(cluster.node(0).cluster, store(0));
+        StoreCommands commands = new StoreCommands(cluster.node(0).cluster, store(0), () -> 0);
 
         assertThrows(
                 ConsoleException.class,
@@ -153,7 +153,7 @@ final class StoreAdministrationTest extends StoreFixture {
     }
 
     private List<String> problems() throws Exception {
-        return new StoreCommands(cluster.node(0).cluster, store(0))
+        return new StoreCommands(cluster.node(0).cluster, store(0), () -> 0)
                 .findings().stream()
                         .filter(DiagnosticFinding::isProblem)
                         .map(DiagnosticFinding::description)

@@ -127,6 +127,32 @@ final class UploadReplicationTest {
     }
 
     @Test
+    void theScrubRepairsACopyThatNobodyDownloads() throws Exception {
+        cluster.node(0).upload("a", null, CONTENT);
+        Path copy = cluster.node(0).files().get(0);
+        byte[] damaged = CONTENT.clone();
+        damaged[damaged.length / 2] ^= 1;
+        Files.write(copy, damaged);
+
+        cluster.members.await(
+                "the copy is repaired", Duration.ofHours(1), () -> Arrays.equals(CONTENT, Files.readAllBytes(copy)));
+    }
+
+    @Test
+    void aDamagedCopyDoesNotCountWhenAMemberLeaves() throws Exception {
+        cluster.node(0).upload("a", null, CONTENT);
+        cluster.nodes.forEach(each -> each.member.level = 1); // This suspends the repairs.
+        UploadService first = cluster.node(0).service;
+        NodeId second = cluster.holders().get(1).member.self();
+        assertEquals(List.of(0L, 0), List.of(first.soleCopies(second), first.countDamagedCopies()));
+
+        Files.write(cluster.node(0).files().get(0), new byte[CONTENT.length]);
+
+        assertEquals(1, first.countDamagedCopies());
+        assertEquals(1, cluster.holders().get(1).service.soleCopies(second));
+    }
+
+    @Test
     void theDoctorSuspectsAnIpAddressInTheLinksUntilAFileArrives() throws Exception {
         UploadCluster.Node node = cluster.node(0);
         FileTransferEndpoints.Slot slot = node.slot(ALICE, "a", CONTENT.length, null);

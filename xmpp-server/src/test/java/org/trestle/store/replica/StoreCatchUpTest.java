@@ -111,6 +111,26 @@ final class StoreCatchUpTest extends StoreFixture {
     }
 
     @Test
+    void aMissedReplacementReachesARecordThatHasSinceLeftOneArchive() throws Exception {
+        start(2);
+        chat("retracted");
+        String id = await(store(0).query(ArchiveQuery.of(BOB).build()))
+                .records()
+                .get(0)
+                .id();
+        cluster.node(1).stop();
+        await(store(0).write().replace(BOB, id, bytes("tombstone")).commit());
+        cluster.node(1).isolate(true);
+        cluster.node(1).startFromSnapshotOf(cluster.node(0));
+        await(store(0).write().remove(BOB, id).commit());
+
+        cluster.node(1).isolate(false);
+        awaitComplete(1);
+
+        assertEquals(List.of("tombstone"), texts(1, ALICE));
+    }
+
+    @Test
     void aNodeThatMissedAForgottenDeletionStartsAgain() throws Exception {
         start(2);
         chat("secret");
@@ -149,6 +169,7 @@ final class StoreCatchUpTest extends StoreFixture {
             if (random.nextBoolean() || round == 3) {
                 awaitComplete(1);
                 assertEquals(content(0), content(1), "round " + round);
+                assertEquals(1, store(1).verify(() -> {}).matching().size(), "round " + round);
             }
         }
         assertTrue(content(0).size() > OWNERS.size());

@@ -66,6 +66,9 @@ public record Alarm(String type, String about, String reason, String description
     /** A node's copy of the store lacks records that no reachable member has. */
     public static final String STORE_INCOMPLETE = "storeIncomplete";
 
+    /** A node's copy of the store differs from another intact copy, and the cluster cannot tell which one to keep. */
+    public static final String STORE_DIVERGED = "storeDiverged";
+
     /** A node's store is near its total limit or its disk reserve. New data is refused when a majority has reached one. */
     public static final String STORE_FULL = "storeFull";
 

@@ -36,6 +36,7 @@ public final class UploadMaintenance implements AutoCloseable {
     private final BackgroundTaskHealth monitor;
     private final UploadRepairer repairer;
     private final OrphanCollector orphans;
+    private final UploadScrubber scrubber;
     private final ExecutorService executor = BlockingAsyncAdapter.newExecutor("upload-maintenance", 1);
     private final AtomicBoolean queued = new AtomicBoolean();
     private final AtomicBoolean passWanted = new AtomicBoolean(true);
@@ -67,6 +68,7 @@ public final class UploadMaintenance implements AutoCloseable {
         this.monitor = new BackgroundTaskHealth("upload-maintenance", registry);
         this.repairer = new UploadRepairer(contents);
         this.orphans = new OrphanCollector(contents, repairer);
+        this.scrubber = new UploadScrubber(contents, this::requestPass, timers.nanos());
         nextPassNanos = timers.nanos();
         nextDiskScanNanos = nextPassNanos;
         nextBucketScanNanos = nextPassNanos;
@@ -108,6 +110,10 @@ public final class UploadMaintenance implements AutoCloseable {
         }
     }
 
+    public UploadScrubber scrubber() {
+        return scrubber;
+    }
+
     public Health health() {
         return health;
     }
@@ -130,6 +136,7 @@ public final class UploadMaintenance implements AutoCloseable {
             contents.bucket.check();
             pass();
         }
+        scrubber.step(now);
         if (orphans.hasReleased()) {
             orphans.deleteReleased();
         }
@@ -190,5 +197,6 @@ public final class UploadMaintenance implements AutoCloseable {
     public void close() {
         subscriptions.forEach(ListenerRegistration::close);
         BlockingAsyncAdapter.stop(executor);
+        scrubber.close();
     }
 }

@@ -1,0 +1,186 @@
+package org.trestle.store.replica;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.trestle.store.StoreConformance.bytes;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.store.ArchiveEntry;
+import org.trestle.store.ArchiveIdentifier;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.StoreException;
+import org.trestle.store.StoreOperation;
+import org.trestle.store.codec.OperationCodec;
+import org.trestle.store.codec.SequencedOperation;
+import org.trestle.store.sqlite.DigestRange;
+import org.trestle.store.sqlite.RangeDigest;
+import org.trestle.store.sqlite.StructureInspector;
+
+/**
+ * Runs a seeded workload once for each of its reads, writes and flushes, and makes that system call fail with strace.
+ * The file must end up with the same content as without an error. {@code -Dtrestle.seed} selects another workload.
+ */
+final class StoreIoErrorTest {
+
+    private static final Path STRACE = Path.of("/usr/bin/strace");
+    private static final int OLD_OPERATIONS = 40;
+    private static final int NEW_OPERATIONS = 16;
+    private static final long SEED = Long.getLong("trestle.seed", 1);
+
+    @TempDir
+    private Path directory;
+
+    private final List<SequencedOperation> operations = operations();
+
+    private static ArchiveIdentifier archive(int number) {
+        return ArchiveIdentifier.messagesOf("user" + number % 4 + "@example.org");
+    }
+
+    private static List<SequencedOperation> operations() {
+        Random random = new Random(SEED);
+        List<SequencedOperation> all = new ArrayList<>();
+        for (int sequence = 1; sequence <= OLD_OPERATIONS + NEW_OPERATIONS; sequence++) {
+            int user = random.nextInt(4);
+            byte[] value = bytes(sequence + "x".repeat(random.nextInt(2_000)));
+            StoreOperation operation = switch (sequence % 8) {
+                case 0 -> new StoreOperation.Put(archive(user).owner(), "k" + random.nextInt(2), value);
+                case 5 -> new StoreOperation.Trim(archive(user), sequence / 4, Long.MAX_VALUE);
+                default ->
+                    new StoreOperation.Append(
+                            List.of(new ArchiveEntry(archive(user), "a@b"), new ArchiveEntry(archive(user + 1), "c@d")),
+                            value);
+            };
+            all.add(new SequencedOperation(sequence, sequence, OperationCodec.encode(operation)));
+        }
+        return all;
+    }
+
+    private static LatestStoreWritePosition at(long sequence) {
+        return new LatestStoreWritePosition(new byte[LatestStoreWritePosition.SEED_BYTES], sequence, sequence);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"pread64,ETIMEDOUT", "pread64,EIO", "pwrite64,ENOSPC", "pwrite64,EIO", "fsync,EIO", "ftruncate,EIO"})
+    void noFailedSystemCallLosesAnOperation(String call, String error) throws Exception {
+        assumeTrue(Files.isExecutable(STRACE), "strace is not on this machine (.ci/run installs it)");
+        LocalStoreReplica old = new LocalStoreReplica(new StoreFiles(directory.resolve("old")));
+        old.follow(at(OLD_OPERATIONS));
+        operations.subList(0, OLD_OPERATIONS).forEach(old::apply);
+        old.close();
+        Path reference = copyOfOld("reference");
+        work(reference);
+        RangeDigest expected = inspect(reference);
+
+        int failures = 0;
+        for (boolean injected = true; injected; ) {
+            Path store = copyOfOld("run" + failures);
+            injected = workWithError(store, call + ":error=" + error + ":when=" + (failures + 1));
+            assertEquals(expected, inspect(store), "seed " + SEED + ", call " + (failures + 1));
+            failures += injected ? 1 : 0;
+        }
+        assertTrue(failures > 0, "no call of " + call + " failed");
+    }
+
+    private Path copyOfOld(String name) throws IOException {
+        Path copy = Files.createDirectory(directory.resolve(name));
+        try (Stream<Path> files = Files.list(directory.resolve("old"))) {
+            for (Path file : files.toList()) {
+                Files.copy(file, copy.resolve(file.getFileName()));
+            }
+        }
+        return copy;
+    }
+
+    /** Runs the workload while strace is attached to this thread, and returns whether a call failed. */
+    private boolean workWithError(Path store, String injection) throws Exception {
+        String thread = Files.readSymbolicLink(Path.of("/proc/thread-self"))
+                .getFileName()
+                .toString();
+        Path trace = store.resolveSibling("trace");
+        Process strace = new ProcessBuilder(
+                        STRACE.toString(),
+                        "-p",
+                        thread,
+                        "-o",
+                        trace.toString(),
+                        "-e",
+                        "trace=" + injection.substring(0, injection.indexOf(':')),
+                        "-e",
+                        "inject=" + injection)
+                .start();
+        try (BufferedReader messages = strace.errorReader(UTF_8)) {
+            String first = String.valueOf(messages.readLine());
+            assumeTrue(first.contains("attached"), "strace may not attach to this process: " + first);
+            work(store);
+            strace.toHandle().destroy();
+            strace.waitFor();
+        } finally {
+            strace.destroy();
+        }
+        return Files.readString(trace).contains("INJECTED");
+    }
+
+    /** Opens the file, applies the new operations between reads of old pages and commits, and closes the file. */
+    private void work(Path store) {
+        LocalStoreReplica replica = new LocalStoreReplica(new StoreFiles(store));
+        for (SequencedOperation operation : operations.subList(OLD_OPERATIONS, operations.size())) {
+            replica.follow(at(operation.sequence()));
+            retry(replica);
+            replica.apply(operation);
+            retry(replica);
+            try {
+                replica.run(copy -> copy.engine()
+                        .query(ArchiveQuery.of(archive((int) operation.sequence()))
+                                .build()));
+            } catch (IOException | SQLException | StoreException injected) {
+                // A read may fail, as long as it takes no write with it.
+            }
+            if (operation.sequence() % 8 == 0) {
+                commit(replica);
+            }
+        }
+        replica.close();
+    }
+
+    /** Commits as the node does before it compacts the Raft log, after which nothing is applied again. */
+    private static void commit(LocalStoreReplica replica) {
+        try {
+            replica.commit();
+        } catch (StoreException injected) {
+            retry(replica);
+            replica.commit();
+        }
+    }
+
+    /** Does at once what the store's thread does a second after a failure. */
+    private static void retry(LocalStoreReplica replica) {
+        if (replica.hasFailed()) {
+            replica.reopen();
+        }
+    }
+
+    private RangeDigest inspect(Path store) throws Exception {
+        try (var engine = new StoreFiles(store).open(at(operations.size()))) {
+            assertTrue(engine.isComplete());
+            assertEquals(operations.size(), engine.head());
+            for (var cursor = StructureInspector.Cursor.START; cursor != null; ) {
+                cursor = engine.structure().step(cursor).orElse(null);
+            }
+            return engine.content().digest(new DigestRange.Records(0, operations.size()));
+        }
+    }
+}
