@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,17 +31,21 @@ import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.deploy.HostileVisitor.Identity;
 
 /**
- * Hostile clients abuse three nodes with 256 MiB heaps while bystanders chat and an operator changes settings.
+ * Hostile clients abuse three nodes with 256 MiB heaps while bystanders use every feature and an operator changes settings.
  *
  * <p>The short form runs each {@link Abuse} once. With {@code -Dtrestle.rounds=N}, each abuse runs N times with each
  * identity that it applies to, and the nodes use the default lease and election timeout. {@code -Dtrestle.seed} selects
  * the order, the identities, the target nodes and the source addresses.
+ *
+ * <p>Delays are only printed, because other tests share the processors. On an idle machine, {@code -Dtrestle.slowdown=3}
+ * runs one visitor at a time, and requires each operation's median delay to stay within three times its usual value.
  */
 final class HostileClientsIT {
     private static final long SEED = Long.getLong("trestle.seed", 1);
     private static final int ROUNDS = Integer.getInteger("trestle.rounds", 0);
-    private static final int CONCURRENT_VISITORS = 4;
-    private static final Duration VISIT = Duration.ofSeconds(ROUNDS == 0 ? 15 : 25);
+    private static final int MAX_SLOWDOWN = Integer.getInteger("trestle.slowdown", 0);
+    private static final int CONCURRENT_VISITORS = MAX_SLOWDOWN == 0 ? 4 : 1;
+    private static final Duration VISIT = Duration.ofSeconds(ROUNDS == 0 ? 12 : 25);
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
     private static final int MAX_LOG_LINES_PER_ROUND = 1_000;
 
@@ -65,7 +71,14 @@ final class HostileClientsIT {
     void bystandersAreServedAndResourcesReturnToTheirBaseline() throws Exception {
         formCluster();
         Bystanders bystanders = closing.add(new Bystanders(cluster));
-        bystanders.chat(0);
+        BystanderFeatures features = addFeatures();
+        Delays usual = new Delays();
+        for (int turn = MAX_SLOWDOWN == 0 ? -2 : -20; turn <= 0; turn++) {
+            long start = System.nanoTime();
+            bystanders.chat(turn + 300_000);
+            usual.add("message", start);
+            features.use(-turn, usual);
+        }
         bystanders.visit(0);
         bystanders.administer(0);
         Map<String, Double> budgetsBefore = budgets();
@@ -75,12 +88,16 @@ final class HostileClientsIT {
         addHostileUsers();
 
         List<Future<?>> visits = new ArrayList<>();
-        plan().forEach(visit -> visits.add(threads.submit(() -> run(visit))));
+        plan().forEach(visit -> visits.add(threads.submit(() -> run(visit, features.downloadPath()))));
         Set<String> alarms = new TreeSet<>();
+        Delays loaded = new Delays();
         int turn = 1;
         for (; !visits.stream().allMatch(Future::isDone); turn++) {
+            long start = System.nanoTime();
             bystanders.chat(turn);
+            loaded.add("message", start);
             if (turn % 4 == 0) {
+                features.use(turn / 4, loaded);
                 bystanders.visit(turn / 4);
                 bystanders.administer(turn / 4);
                 Pattern.compile("\"type\":\"budgetExhausted\",\"about\":\"[^/]*/([^\"]*)")
@@ -95,6 +112,14 @@ final class HostileClientsIT {
         }
         System.out.println("measured: seed " + SEED + ", " + (turn - 1) + " bystander turns, the slowest took "
                 + bystanders.slowestChat().toMillis() + " ms; alarms for the budgets " + alarms);
+        System.out.println("measured: median delays in microseconds are usually " + usual.medians() + ", and were "
+                + loaded.medians());
+        if (MAX_SLOWDOWN > 0) {
+            usual.medians()
+                    .forEach((operation, micros) -> assertTrue(
+                            loaded.medians().get(operation) <= MAX_SLOWDOWN * micros,
+                            operation + " was slowed down too much"));
+        }
         assertTrue(alarms.size() > 1, "the visitors reached several limits, and alarms said so: " + alarms);
 
         bystanders.readOfflineMessages();
@@ -125,7 +150,7 @@ final class HostileClientsIT {
         for (NodeProcess node : cluster.nodes()) {
             node.java("-Xmx256m");
             // Without TLS, the visitors spend the processors on filling the nodes instead of on encryption.
-            node.configure("trestle.clients.plain-on-loopback = true\n"
+            node.configure("trestle.clients.plain-on-loopback = true\ntrestle.listen.server = null\n"
                     + (ROUNDS == 0 ? "" : "trestle.cluster { election = 300 ms, lease = 2 s, submit = 5 s }"));
         }
         cluster.form();
@@ -141,6 +166,27 @@ final class HostileClientsIT {
                         "--admin",
                         "--password-file",
                         "-");
+    }
+
+    /** Adds a call bridge, a space for the visitors, and a route to a server that accepts connections but never answers. */
+    private BystanderFeatures addFeatures() throws IOException {
+        NodeProcess first = cluster.node(1);
+        BridgeProcess bridge = closing.add(new BridgeProcess(first, "calls", "trestle.bridge.media = mesh", List.of()));
+        bridge.start();
+        first.command("space", "add", "Visitors", "--call-id", FeatureAbuses.CALL_ID);
+        ServerSocket silent = closing.add(new ServerSocket(0, 1024, InetAddress.getByName("127.0.0.1")));
+        first.command(
+                "xmpp",
+                "federation",
+                "allow",
+                FeatureAbuses.SILENT_DOMAIN,
+                "--route",
+                "127.0.0.1:" + silent.getLocalPort());
+        first.command("xmpp", "federation", "limit", "queue-seconds", "10");
+        first.command("xmpp", "federation", "mode", "allow-list");
+        BystanderFeatures features = new BystanderFeatures(cluster);
+        bridge.awaitReady();
+        return features;
     }
 
     /** Guests are accounts with an expiry time, which only XEP-0133 creates. */
@@ -186,8 +232,8 @@ final class HostileClientsIT {
     }
 
     /** The visitor holds its connections for the whole duration of the visit, even if it finishes early. */
-    private void run(Visit visit) {
-        HostileVisitor visitor = new HostileVisitor(visit.identity(), cluster.nodes(), visit.seed());
+    private void run(Visit visit, String downloadPath) {
+        HostileVisitor visitor = new HostileVisitor(visit.identity(), cluster.nodes(), downloadPath, visit.seed());
         CompletableFuture<Void> end = CompletableFuture.runAsync(
                 visitor::close,
                 CompletableFuture.delayedExecutor(VISIT.toMillis(), TimeUnit.MILLISECONDS, Runnable::run));
@@ -245,7 +291,9 @@ final class HostileClientsIT {
             new WebApi(node, Bystanders.OPERATOR, Bystanders.OPERATOR_PASSWORD)
                     .metrics()
                     .forEach((sample, value) -> {
-                        if (sample.startsWith("budget_used")) {
+                        // The store is on disk, where it keeps the archives of the bystanders and a record of
+                        // deletions.
+                        if (sample.startsWith("budget_used") && !sample.contains("\"store\"")) {
                             used.put(node + " " + sample, value);
                         }
                     });

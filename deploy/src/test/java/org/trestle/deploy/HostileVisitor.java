@@ -33,11 +33,14 @@ final class HostileVisitor implements AutoCloseable {
     private final Random random;
     private final NodeProcess target;
     private final String network;
+    private final String downloadPath;
     private final Queue<RawClient> connections = new ConcurrentLinkedQueue<>();
     private final AtomicInteger completedSteps = new AtomicInteger();
     private volatile boolean closed;
+    private int addresses = 40;
 
-    HostileVisitor(Identity identity, List<NodeProcess> nodes, long seed) {
+    HostileVisitor(Identity identity, List<NodeProcess> nodes, String downloadPath, long seed) {
+        this.downloadPath = downloadPath;
         this.identity = identity;
         this.nodes = nodes;
         this.random = new Random(seed);
@@ -64,6 +67,16 @@ final class HostileVisitor implements AutoCloseable {
                 // A hostile client ignores a refusal and continues with its next step.
             }
         }
+    }
+
+    /** Returns the path of an uploaded file. */
+    String downloadPath() {
+        return downloadPath;
+    }
+
+    /** Makes all further connections come from one address, so that they belong to one principal. */
+    void useOneAddress() {
+        addresses = 1;
     }
 
     int completedSteps() {
@@ -109,7 +122,7 @@ final class HostileVisitor implements AutoCloseable {
 
     /** Uses many source addresses, so that a limit per address is not sufficient. */
     private RawClient connect(NodeProcess node, int port) throws IOException {
-        RawClient client = RawClient.plain(node, port, network + (1 + random.nextInt(40)));
+        RawClient client = RawClient.plain(node, port, network + (1 + random.nextInt(addresses)));
         connections.add(client);
         if (closed) {
             client.close();

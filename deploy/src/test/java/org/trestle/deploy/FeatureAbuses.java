@@ -1,0 +1,131 @@
+package org.trestle.deploy;
+
+import static org.trestle.deploy.BystanderFeatures.iq;
+import static org.trestle.deploy.BystanderFeatures.pubsub;
+
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** The {@link Abuse}s of the features that use the store, other servers, files and calls. */
+final class FeatureAbuses {
+    /** The parent of domains whose route leads to a socket of the test that never answers. */
+    static final String SILENT_DOMAIN = "silent.test";
+
+    /** The ID of the space in which hostile visitors meet. */
+    static final String CALL_ID = "666000666";
+
+    private static final String TEXT = "x".repeat(200_000);
+
+    private FeatureAbuses() {}
+
+    /** Small requests that each load 400 KB. */
+    static void readLargeItems(HostileVisitor visitor) {
+        String requests = (iq("get", BystanderFeatures.PUBLISHER, pubsub("<items node='pictures'/>"))
+                        + iq("get", BystanderFeatures.PUBLISHER, pubsub("<subscriptions/>")))
+                .repeat(20);
+        visitor.repeat(40, session -> visitor.loginAsSender().write(requests));
+    }
+
+    /** Fills the account's profile with nodes, and then makes the server load all of them. */
+    static void fillProfile(HostileVisitor visitor) {
+        String members = IntStream.range(0, 100)
+                .mapToObj(i -> "<affiliation jid='" + i + "u".repeat(1000) + "@other.test' affiliation='member'/>")
+                .collect(Collectors.joining());
+        visitor.repeat(1, once -> {
+            RawClient client = visitor.loginAsSender();
+            visitor.repeat(
+                    60,
+                    node -> client.write(iq("set", null, pubsub("<create node='n" + node + "'/>"))
+                            + iq(
+                                    "set",
+                                    null,
+                                    "<pubsub xmlns='http://jabber.org/protocol/pubsub#owner'><affiliations node='n"
+                                            + node + "'>" + members + "</affiliations></pubsub>")));
+            client.write(iq("set", null, "<vCard xmlns='vcard-temp'><DESC>" + TEXT + "</DESC></vCard>"));
+            client.write(iq("get", null, pubsub("<subscriptions/>")).repeat(100));
+        });
+    }
+
+    /** A query with an index reads every earlier message. */
+    static void queryArchives(HostileVisitor visitor) {
+        String room = visitor.uniqueName() + "@conference." + TestCluster.DOMAIN;
+        String queries = iq(
+                        "set",
+                        room,
+                        "<query xmlns='urn:xmpp:mam:2'><set xmlns='http://jabber.org/protocol/rsm'><max>1</max><index>10000</index></set></query>")
+                .repeat(64);
+        visitor.repeat(1, once -> {
+            RawClient writer = visitor.login();
+            writer.write("<presence to='" + room + "/nick'/>");
+            visitor.repeat(20, message -> {
+                writer.write("<message type='groupchat' id='m" + message + "' to='" + room + "'><body>" + TEXT
+                        + "</body></message>");
+                writer.await("id=.m" + message);
+            });
+            writer.discardInput();
+        });
+        visitor.repeat(40, session -> visitor.loginAsSender().write(queries));
+    }
+
+    /** Adds contacts, blocked addresses, push registrations and upload slots. */
+    static void growAccountData(HostileVisitor visitor) {
+        visitor.repeat(1, once -> {
+            RawClient client = visitor.loginAsSender();
+            visitor.repeat(300, index -> {
+                String address = visitor.uniqueName() + "@" + TestCluster.DOMAIN;
+                client.write(iq(
+                                "set",
+                                null,
+                                "<query xmlns='jabber:iq:roster'><item jid='" + address + "' name='" + "n".repeat(900)
+                                        + "'/></query>")
+                        + iq("set", null, "<block xmlns='urn:xmpp:blocking'><item jid='" + address + "'/></block>")
+                        + iq(
+                                "set",
+                                null,
+                                "<enable xmlns='urn:xmpp:push:0' jid='push." + SILENT_DOMAIN + "' node='" + index
+                                        + "'/>")
+                        + iq(
+                                "get",
+                                "upload." + TestCluster.DOMAIN,
+                                "<request xmlns='urn:xmpp:http:upload:0' filename='a' size='1000000'/>"));
+            });
+        });
+    }
+
+    /** Each subdomain takes a link and a queue. */
+    static void writeToSilentServers(HostileVisitor visitor) {
+        visitor.repeat(1, once -> {
+            RawClient client = visitor.loginAsSender();
+            visitor.repeat(
+                    1_100,
+                    index -> client.write("<message type='headline' to='user@d" + index + "." + SILENT_DOMAIN
+                            + "'><body>" + (index < 80 ? TEXT : "") + "</body></message>"));
+        });
+    }
+
+    /** Starts downloads and SOCKS5 handshakes from one address, and reads nothing. */
+    static void stallTransfers(HostileVisitor visitor) {
+        String requests = ("GET " + visitor.downloadPath() + " HTTP/1.1\r\nHost: localhost\r\n\r\n").repeat(20);
+        visitor.useOneAddress();
+        visitor.repeat(60, index -> visitor.connectToWebPort().write(requests));
+        visitor.repeat(60, index -> visitor.connectToWebPort().write(new byte[] {5, 1, 0}));
+    }
+
+    /** Floods one call with chat, and then guesses the IDs of others. */
+    static void floodCalls(HostileVisitor visitor) {
+        visitor.repeat(4, session -> {
+            RawClient client = visitor.login();
+            String seat = BystanderFeatures.joinCall(client, CALL_ID);
+            client.discardInput();
+            client.write(("<message type='groupchat' to='" + seat.substring(0, seat.indexOf('/')) + "'><body>"
+                            + "c".repeat(1_900) + "</body></message>")
+                    .repeat(500));
+            visitor.repeat(
+                    200,
+                    guess -> client.write(iq(
+                            "set",
+                            TestCluster.DOMAIN,
+                            "<admit xmlns='urn:trestle:calls:0' call='" + (100_000 + guess) + "'/>")));
+        });
+    }
+}
