@@ -45,9 +45,9 @@ final class LimitsPage {
                 alarm `budgetExhausted` is active while a budget is at least 80 % full, and for one minute after it has refused or shed a consumer.
                 """);
         page.text("""
-                The smallest supported heap is 256 MiB. With any supported heap, all budgets below can be full at once and still leave %d MiB for
-                the node itself. A budget without a size is part of another one, limits a disk or direct memory, or counts connections
-                and allocations, whose own objects are not included. [Limits by feature](limits-by-feature.md) gives their limits.
+                In the smallest supported heap, 256 MiB, all budgets below can be full at once and still leave %d MiB for the node itself. In a larger
+                heap, they can all be full while the replicated state uses at most a tenth of the heap. A budget without a size is part of another
+                one, limits a disk or direct memory, or counts connections and allocations, whose own objects are not included.
                 """.formatted(HeapPlan.FIXED_BYTES >> 20));
         List<HeapPlan> plans = Stream.of(256L, 512L, 1024L, 4096L)
                 .map(mib -> new HeapPlan(mib << 20))

@@ -3,9 +3,11 @@ package org.trestle.cluster.budget;
 import java.util.Map;
 
 /**
- * Divides a heap among the budgets, so that all of them can be full at once. The replicated state and the client
- * sessions come first. The budgets for work in progress divide the rest, in fixed proportions. A budget that holds heap
- * must take its size from here.
+ * Divides a heap among the budgets. A budget that holds heap must take its size from here.
+ *
+ * <p>In the smallest supported heap, all budgets can be full at once. From twice that size, each budget is a percentage
+ * of the heap, because replicas and queues must grow with the number of sessions. They can then all be full as long as
+ * the replicated state uses at most a tenth of the heap.
  */
 public record HeapPlan(long heapBytes) {
     /** The smallest heap that a node supports. */
@@ -28,47 +30,49 @@ public record HeapPlan(long heapBytes) {
     /** Below the smallest supported heap, the budgets keep their sizes down to this heap, and then shrink with it. */
     private static final long TINY_HEAP_BYTES = 180L << 20;
 
-    private static final int SESSIONS_PERCENT = 22;
-    private static final int MAX_WORKING_PERCENT = 45;
+    /**
+     * The size of a budget.
+     *
+     * @param smallestMib in the smallest supported heap
+     * @param percent of a heap that is at least twice as large
+     */
+    private record Size(long smallestMib, int percent) {}
 
-    /** The budgets for work in progress, with their sizes in the smallest heap, in MiB. */
-    private static final Map<LimitedResource, Integer> WORKING_MIB = Map.ofEntries(
-            Map.entry(LimitedResource.SESSION_MEMORY, 17),
-            Map.entry(LimitedResource.SESSION_REPLICAS, 9),
-            Map.entry(LimitedResource.ROUTING_QUEUES, 5),
-            Map.entry(LimitedResource.PRESENCE_TRACKING, 3),
-            Map.entry(LimitedResource.ROOM_REQUESTS, 4),
-            Map.entry(LimitedResource.ROOM_JOINS, 2),
-            Map.entry(LimitedResource.PUBSUB_REQUESTS, 4),
-            Map.entry(LimitedResource.ROOM_ARCHIVE_QUERIES, 1),
-            Map.entry(LimitedResource.STORE_READS, 6),
-            Map.entry(LimitedResource.FEDERATION_QUEUES, 7),
-            Map.entry(LimitedResource.INPUT_BUFFERS, 6),
-            Map.entry(LimitedResource.PENDING_CONNECTIONS, 4),
-            Map.entry(LimitedResource.FILE_TRANSFERS, 10),
-            Map.entry(LimitedResource.SOCKS_CONNECTIONS, 6));
+    private static final Map<LimitedResource, Size> SIZES = Map.ofEntries(
+            Map.entry(LimitedResource.SESSIONS, new Size(36, 22)),
+            Map.entry(LimitedResource.SESSION_MEMORY, new Size(17, 8)),
+            Map.entry(LimitedResource.SESSION_REPLICAS, new Size(9, 5)),
+            Map.entry(LimitedResource.ROUTING_QUEUES, new Size(5, 3)),
+            Map.entry(LimitedResource.PRESENCE_TRACKING, new Size(3, 3)),
+            Map.entry(LimitedResource.ROOM_REQUESTS, new Size(4, 3)),
+            Map.entry(LimitedResource.ROOM_JOINS, new Size(2, 2)),
+            Map.entry(LimitedResource.PUBSUB_REQUESTS, new Size(4, 3)),
+            Map.entry(LimitedResource.ROOM_ARCHIVE_QUERIES, new Size(1, 1)),
+            Map.entry(LimitedResource.STORE_READS, new Size(6, 3)),
+            Map.entry(LimitedResource.FEDERATION_QUEUES, new Size(7, 5)),
+            Map.entry(LimitedResource.INPUT_BUFFERS, new Size(6, 5)),
+            Map.entry(LimitedResource.PENDING_CONNECTIONS, new Size(4, 3)),
+            Map.entry(LimitedResource.FILE_TRANSFERS, new Size(10, 7)),
+            Map.entry(LimitedResource.SOCKS_CONNECTIONS, new Size(6, 5)));
 
-    private static final long SMALLEST_WORKING_BYTES =
-            WORKING_MIB.values().stream().mapToLong(mib -> mib).sum() << 20;
-
-    /** Returns the heap that a budget may hold, or 0 if it holds none or is a part of another budget. */
+    /** Returns the heap that a budget may hold, or 0 if it has no heap of its own. */
     public long bytes(LimitedResource resource) {
         if (resource == LimitedResource.STATE) {
             return Math.min(MAX_STATE_BYTES, Math.max(0, heapBytes - STATELESS_BYTES) / 10 * 6);
         }
-        if (heapBytes < SMALLEST_HEAP_BYTES) {
-            return new HeapPlan(SMALLEST_HEAP_BYTES).bytes(resource)
-                    * Math.min(heapBytes, TINY_HEAP_BYTES)
-                    / TINY_HEAP_BYTES;
+        Size size = SIZES.get(resource);
+        if (size == null) {
+            return 0;
         }
-        long available = heapBytes - FIXED_BYTES - bytes(LimitedResource.STATE);
-        long sessions = Math.min(
-                available - SMALLEST_WORKING_BYTES,
-                Priority.percentOf(heapBytes, SESSIONS_PERCENT) + Math.max(0, heapBytes - LARGE_HEAP_BYTES) / 8);
-        if (resource == LimitedResource.SESSIONS) {
-            return sessions;
+        long smallest = size.smallestMib() << 20;
+        if (heapBytes <= SMALLEST_HEAP_BYTES) {
+            return smallest * Math.min(heapBytes, TINY_HEAP_BYTES) / TINY_HEAP_BYTES;
         }
-        long working = Math.min(available - sessions, Priority.percentOf(heapBytes, MAX_WORKING_PERCENT));
-        return working / (SMALLEST_WORKING_BYTES >> 20) * WORKING_MIB.getOrDefault(resource, 0);
+        if (heapBytes < 2 * SMALLEST_HEAP_BYTES) {
+            long growth = Priority.percentOf(2 * SMALLEST_HEAP_BYTES, size.percent()) - smallest;
+            return smallest + growth * (heapBytes - SMALLEST_HEAP_BYTES) / SMALLEST_HEAP_BYTES;
+        }
+        long extra = resource == LimitedResource.SESSIONS ? Math.max(0, heapBytes - LARGE_HEAP_BYTES) / 8 : 0;
+        return Priority.percentOf(heapBytes, size.percent()) + extra;
     }
 }

@@ -18,6 +18,12 @@ final class WriteQuotas {
     /** The daily total of a class with free identities, as a multiple of the limit for one principal. */
     private static final int PRINCIPALS_PER_CLASS = 4;
 
+    /**
+     * The rest of the store is reserved for accounts. The threshold is higher than for memory, so that the budget's alarm
+     * comes before the first message of another server is refused.
+     */
+    private static final int FREE_IDENTITIES_PERCENT = 90;
+
     private final ReplicatedStore store;
     private final Timers timers;
     private final Counter refusedForAccounts;
@@ -51,7 +57,7 @@ final class WriteQuotas {
      * history of others.
      */
     void chargeMessage(Principal sender, long bytes) {
-        if (sender.type().hasFreeIdentities() && isReservedForAccounts(sender)) {
+        if (sender.type().hasFreeIdentities() && isReservedForAccounts()) {
             refusedForAccounts.increment();
             throw store.refused(
                     Reason.FULL, "the server's storage is nearly full, and is reserved for its own accounts");
@@ -75,8 +81,8 @@ final class WriteQuotas {
         archived.charge(sender, bytes);
     }
 
-    private boolean isReservedForAccounts(Principal sender) {
-        long threshold = sender.priority().shareOf(capacity());
+    private boolean isReservedForAccounts() {
+        long threshold = capacity() / 100 * FREE_IDENTITIES_PERCENT;
         StoreHealth health = store.health();
         // If only this node's disk is full, the other nodes still store the message; see StoreDiskSpaceGuard.
         return health.usedBytes() > threshold && store.limits().hasRoom(health);

@@ -64,10 +64,14 @@ public record FeatureServices(
 
     /**
      * Returns a lookup that gives the priority of a JID when memory is scarce. The lookup gives no special priority to
-     * the accounts of Jitsi Meet's programs, such as the focus.
+     * the accounts of Jitsi Meet's programs, such as the focus, and does not know the spaces of guests.
      */
     public JidPriorityClassifier priorities() {
         return new JidPriorityClassifier(
-                accounts, domains, new ComponentNames(callBridges, domains)::isComponent, account -> false);
+                accounts,
+                domains,
+                new ComponentNames(callBridges, domains)::isComponent,
+                account -> false,
+                guest -> null);
     }
 }

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.policy;
 
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
@@ -19,20 +20,24 @@ public final class JidPriorityClassifier {
     private final Predicate<String> isLocalDomain;
     private final Predicate<String> isComponent;
     private final Predicate<BareJid> isInfrastructure;
+    private final Function<String, @Nullable String> spaceOfGuest;
 
     /**
      * @param isComponent whether a domain belongs to a call bridge
      * @param isInfrastructure whether an account belongs to a program that calls depend on, such as the Jitsi focus
+     * @param spaceOfGuest returns the ID of the space for which a guest account was created, or null
      */
     public JidPriorityClassifier(
             Accounts accounts,
             Predicate<String> isLocalDomain,
             Predicate<String> isComponent,
-            Predicate<BareJid> isInfrastructure) {
+            Predicate<BareJid> isInfrastructure,
+            Function<String, @Nullable String> spaceOfGuest) {
         this.accounts = accounts;
         this.isLocalDomain = isLocalDomain;
         this.isComponent = isComponent;
         this.isInfrastructure = isInfrastructure;
+        this.spaceOfGuest = spaceOfGuest;
     }
 
     /**
@@ -74,7 +79,13 @@ public final class JidPriorityClassifier {
         if (!isLocalDomain.test(address.domain())) {
             return Principal.remote(name, address.domain());
         }
-        return accounts.isAnonymous(name) ? Principal.anonymous(name, network) : Principal.guest(name, name, network);
+        if (accounts.isAnonymous(name)) {
+            return Principal.anonymous(name, network);
+        }
+        // A guest without a space, such as one that an administrator has added, shares only the allowance of its
+        // network.
+        String space = spaceOfGuest.apply(name);
+        return Principal.guest(name, space == null ? name : space, network);
     }
 
     /**

@@ -33,6 +33,7 @@ import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureDispatcher;
 import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.calls.live.GuestAdmissionStore;
 import org.trestle.xmpp.federation.Federation;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
@@ -169,7 +170,11 @@ final class RoutingAndSessionWiring {
         features = new FeatureDispatcher(
                 XmppFeatureCatalog.all(), services, hooks, new DeferredRouter(), connected, dependencies.product());
         JidPriorityClassifier priorities = new JidPriorityClassifier(
-                dependencies.accounts(), domains, names::isComponent, features::isInfrastructure);
+                dependencies.accounts(),
+                domains,
+                names::isComponent,
+                features::isInfrastructure,
+                new GuestAdmissionStore(services.cluster().tables())::spaceOf);
         memory = new SessionMemoryBudgets(dependencies.limits(), endpoints, dependencies.registry());
         router = new Router(
                 new RouterDependencies(

@@ -18,6 +18,8 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.cluster.budget.PrincipalClass;
 import org.trestle.xmpp.feature.calls.live.CallAdmission;
 import org.trestle.xmpp.feature.calls.live.CallAdmission.JoinCredentials;
 import org.trestle.xmpp.feature.calls.live.RevokedGuestCleaner;
@@ -263,6 +265,26 @@ final class CallEntranceTest {
             assertFalse(isAlive("linked@trestle.test"));
             assertTrue(isAlive("typed@trestle.test"));
         }
+    }
+
+    @Test
+    void guestsOfOneSpaceShareItsAllowance() throws Exception {
+        TestCluster.Node node = hosted.node;
+        CallAdmission admission =
+                new CallAdmission(node, node.callBridges, hosted.cluster.timers::now, new SecureRandom());
+        String guest = "guest@trestle.test";
+        await(node.accounts.addGuest(
+                guest, "password", hosted.cluster.timers.now().plusSeconds(3600)));
+        await(admission.recordGuest(
+                guest, hosted.space, admission.grant(hosted.space, new JoinCredentials("1000", "2468", ""), null)));
+
+        Principal principal = hosted.person("guest").peer.endpoint().principal();
+        assertEquals(PrincipalClass.GUEST, principal.type());
+        assertTrue(
+                principal
+                        .payers()
+                        .containsAll(Principal.space(hosted.space.id()).payers()),
+                principal.toString());
     }
 
     private boolean isAlive(String guest) {

@@ -183,12 +183,16 @@ final class FederationStreamTest {
         await(a.settings.setLimit(FederationLimit.STORED_MIB, 1));
         try (Wire recipient = a.client(1, "quota");
                 Wire greedy = bidirectional("greedy.test");
+                Wire subdomain = bidirectional("other.greedy.test");
                 Wire modest = bidirectional("modest.test")) {
             for (int i = 0; i < 5; i++) {
                 greedy.send(message("x@greedy.test", "quota@a.test/r", "x".repeat(200_000) + i));
                 recipient.until(i + "</body>");
             }
             greedy.send(message("x@greedy.test", "quota@a.test/r", "x".repeat(200_000)))
+                    .until("<resource-constraint.*daily quota");
+            subdomain
+                    .send(message("x@other.greedy.test", "quota@a.test/r", "x".repeat(200_000)))
                     .until("<resource-constraint.*daily quota");
             modest.send(message("x@modest.test", "quota@a.test/r", "x".repeat(200_000) + "modest"));
             recipient.until("modest</body>");
