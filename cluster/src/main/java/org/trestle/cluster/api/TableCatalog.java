@@ -51,6 +51,8 @@ public final class TableCatalog {
             Map.entry("of-account.other-form", CONFIGURATION),
             Map.entry("of-account.standing", CONFIGURATION),
             Map.entry("of-account.fast-tokens", LIVE_STATE),
+            // Revocations are DURABLE_STATE, like the push registrations and upload slots that they apply to.
+            Map.entry("of-account.revocations", DURABLE_STATE),
             Map.entry("ldap-sources", CONFIGURATION),
             Map.entry("of-account.ldap-entry", CONFIGURATION),
             Map.entry("of-account.ldap-profile", DURABLE_STATE),

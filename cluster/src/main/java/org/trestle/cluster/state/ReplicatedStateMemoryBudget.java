@@ -52,6 +52,7 @@ final class ReplicatedStateMemoryBudget {
 
     private volatile long limit;
     private volatile boolean level5;
+    private volatile boolean level6;
     private volatile Consumer<LimitedResource> refusals = resource -> {};
 
     private static Map<StateQuotaCategory, AtomicLong> counters() {
@@ -69,6 +70,7 @@ final class ReplicatedStateMemoryBudget {
     /** Sets the feature level of the cluster. Must be called after every entry that can change it. */
     void level(int level) {
         level5 = level >= Cluster.RESOURCE_LIMITS;
+        level6 = level >= Cluster.LEVEL_VERIFIED_DATA;
     }
 
     void onRefusal(Consumer<LimitedResource> listener) {
@@ -80,7 +82,7 @@ final class ReplicatedStateMemoryBudget {
     }
 
     boolean isAlwaysAdmitted(String table) {
-        return level5 && StateQuotaCategory.isAlwaysAdmitted(table);
+        return (level5 && StateQuotaCategory.isAlwaysAdmitted(table)) || (level6 && table.equals(StateQuotaCategory.REVOCATIONS));
     }
 
     /** Sets the limit to the smallest limit of {@code members}, or to 0 if one of them has not recorded its limit. */

@@ -45,6 +45,12 @@ enum StateQuotaCategory {
     private static final String ACCOUNT_STATUS = OF_ACCOUNT + "standing";
     private static final String SECOND_CREDENTIALS = OF_ACCOUNT + "other-form";
 
+    /**
+     * This table is always admitted from feature level 6 on, so that a stolen device cannot prevent its logout by filling
+     * the account's quota. It has at most one small row per account.
+     */
+    static final String REVOCATIONS = OF_ACCOUNT + "revocations";
+
     final LimitedResource resource;
     final String label;
     /** The maximum percentage of the state's memory limit that this kind of content may use. */

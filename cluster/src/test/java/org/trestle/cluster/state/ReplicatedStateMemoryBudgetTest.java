@@ -121,6 +121,15 @@ final class ReplicatedStateMemoryBudgetTest {
     }
 
     @Test
+    void aDeviceCanBeLoggedOutOfAnAccountWhoseQuotaIsUsedUp() {
+        recordLimit(A, 50 << 20);
+        recordLimit(B, 50 << 20);
+        fill("of-account.rosters", "alice/%s");
+
+        assertEquals(Status.APPLIED, put("of-account.revocations", "alice", BIG).status());
+    }
+
+    @Test
     void guestsAndDeliveryClaimsAreNotChargedToTheSettings() {
         recordLimit(A, 50 << 20);
         recordLimit(B, 50 << 20);

@@ -1,5 +1,6 @@
 package org.trestle.auth.accounts;
 
+import java.util.Set;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -74,7 +75,7 @@ final class AccountImport {
      * A batch of accounts from the file. {@code keys} holds the SCRAM keys, by JID, of the accounts that must be added
      * or updated.
      */
-    private record Batch(List<ImportFile.Entry> entries, Map<String, ScramKeys> keys) {}
+    private record Batch(List<ImportFile.Entry> entries, Map<String, ScramKeys> keys, Set<String> newPasswords) {}
 
     CompletionStage<ImportReport> run() {
         return from(0, derived(0))
@@ -106,20 +107,23 @@ final class AccountImport {
                         .subList(
                                 start,
                                 Math.min(start + BATCH_SIZE, file.entries().size())),
-                new ConcurrentHashMap<>());
+                new ConcurrentHashMap<>(), ConcurrentHashMap.newKeySet());
         return CompletableFuture.allOf(batch.entries().stream()
-                        .map(account -> CompletableFuture.runAsync(() -> derive(account, batch.keys()), workers))
+                        .map(account -> CompletableFuture.runAsync(() -> derive(account, batch), workers))
                         .toArray(CompletableFuture[]::new))
                 .thenApply(all -> batch);
     }
 
-    private void derive(ImportFile.Entry account, Map<String, ScramKeys> keys) {
+    private void derive(ImportFile.Entry account, Batch batch) {
         Row row = tables.get(ReplicatedAccountStore.TABLE, account.jid());
         if (row == null
                 || (passwords
                         && new ExternalAccountStore(tables).activeLink(row.key()) == null
                         && !hasPassword(row, account.password()))) {
-            keys.put(account.jid(), derivation.derive(account.password()));
+            batch.keys().put(account.jid(), derivation.derive(account.password()));
+            if (row != null && !isPassword(row, account.password())) {
+                batch.newPasswords().add(account.jid());
+            }
         }
     }
 
@@ -131,6 +135,13 @@ final class AccountImport {
         ScramKeys keys = AlternateScramKeyStore.with(AccountRow.decode(row).keys(), tables, row.key());
         boolean hasAllForms = keys.alternate() != null || SaslPrep.of(password).equals(password);
         return keys.isComplete() && hasAllForms && KeyDerivation.matchesNow(keys.sha1(), password);
+    }
+
+    /** Returns whether this is the account's password, even if some of its keys are missing. */
+    private static boolean isPassword(Row row, String password) {
+        return AccountRow.decode(row).keys().all().stream()
+                .limit(1)
+                .anyMatch(key -> KeyDerivation.matchesNow(key, password));
     }
 
     private CompletionStage<Void> commit(Batch batch, int attempt) {
@@ -160,6 +171,9 @@ final class AccountImport {
             } else if (passwords) {
                 change.put(ReplicatedAccountStore.TABLE, account.getKey(), value, row.version());
                 AlternateScramKeyStore.write(change, account.getKey(), account.getValue(), tables);
+                if (batch.newPasswords().contains(account.getKey())) {
+                    new CredentialRevocations(tables).revokeAll(change, account.getKey());
+                }
                 changed++;
             }
         }

@@ -41,8 +41,17 @@ public interface Accounts {
     /** Returns whether this bare JID belongs to an enabled administrator account. */
     boolean isAdmin(String jid);
 
-    /** Replaces the password of an existing account. */
+    /** Replaces the password of an existing account, and revokes all its credentials. */
     CompletionStage<Void> passwd(String jid, String password);
+
+    /**
+     * Changes the password at the request of one of the account's sessions. Revokes all credentials except that
+     * session's, and fails if that one has been revoked.
+     */
+    CompletionStage<Void> changeOwnPassword(String jid, String password, LoginCredential requester);
+
+    /** Changes the password and revokes the FAST tokens, but leaves sessions and push registrations valid. */
+    CompletionStage<Void> passwdKeepingSessions(String jid, String password);
 
     /** Grants or revokes an account's administrator rights. */
     CompletionStage<Void> admin(String jid, boolean admin);
@@ -90,6 +99,9 @@ public interface Accounts {
 
     /** Returns the accounts' FAST tokens. Changing the password or disabling an account revokes its tokens. */
     FastTokenStore tokens();
+
+    /** Returns the validity of the credentials that sessions, push registrations and upload slots were derived from. */
+    CredentialRevocations revocations();
 
     /**
      * Returns the operations that import and export account credentials for a migration between servers.

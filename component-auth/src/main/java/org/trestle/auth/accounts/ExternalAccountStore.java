@@ -108,8 +108,10 @@ public final class ExternalAccountStore {
     /**
      * Adds the writes that link an account to an LDAP entry and record whether the directory has suspended it. The
      * writes also remove the account's local password and its FAST tokens.
+     *
+     * @param passwordEnded whether the previous password is known to be no longer valid, so that all devices are logged out
      */
-    public void write(Change.Builder change, AccountState state, Link link, boolean suspended) {
+    public void write(Change.Builder change, AccountState state, Link link, boolean suspended, boolean passwordEnded) {
         String jid = state.jid();
         if (state.link() == null || state.hasKeys()) {
             AccountRow row = new AccountRow(AccountRow.decode(state.account()).admin(), ScramKeys.NONE);
@@ -129,7 +131,11 @@ public final class ExternalAccountStore {
                 }),
                 state.linkVersion());
         setSuspended(change, state, suspended);
-        FastTokenStore.revokeAll(change, tables, jid);
+        if (passwordEnded || suspended) {
+            new CredentialRevocations(tables).revokeAll(change, jid);
+        } else {
+            FastTokenStore.revokeAll(change, tables, jid);
+        }
     }
 
     /** Adds the writes that turn a formerly linked account into a local one. */

@@ -1,5 +1,6 @@
 package org.trestle.auth.accounts;
 
+import java.util.function.Function;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -48,6 +49,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     private final DeletedAccountTombstones deletedNames;
     private final AccountsWithoutScramKeyCounter missingKeys;
     private final FastTokenStore tokens;
+    private final CredentialRevocations revocations;
     private final ExternalAccountStore external;
     private final IntSupplier featureLevel;
 
@@ -94,6 +96,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         this.derivation = derivation;
         this.accountData = new AccountData(tables);
         this.external = new ExternalAccountStore(tables);
+        this.revocations = new CredentialRevocations(tables);
         this.missingKeys = new AccountsWithoutScramKeyCounter(tables);
         this.tokens = new FastTokenStore(tables, this, this::isTemporary, clock);
     }
@@ -163,6 +166,22 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
 
     @Override
     public CompletionStage<Void> passwd(String jid, String password) {
+        return passwd(jid, password, key -> revocations.revokeAll(Change.of(), key));
+    }
+
+    @Override
+    public CompletionStage<Void> changeOwnPassword(String jid, String password, LoginCredential requester) {
+        return passwd(jid, password, key -> revocations.revokeOthers(Change.of(), key, requester));
+    }
+
+    @Override
+    public CompletionStage<Void> passwdKeepingSessions(String jid, String password) {
+        return passwd(jid, password, key -> FastTokenStore.revokeAll(Change.of(), tables, key));
+    }
+
+    /** @param revocation starts the change with the account's revocations, or returns null to refuse it */
+    private CompletionStage<Void> passwd(
+            String jid, String password, Function<String, Change.@Nullable Builder> revocation) {
         return withRow(jid, row -> {
             if (external.activeLink(row.key()) != null) {
                 return failed(
@@ -171,10 +190,12 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
             }
             boolean admin = AccountRow.decode(row).admin();
             return keys(derivation, password)
-                    .thenCompose(keys -> replace(
-                            row,
-                            new AccountRow(admin, keys),
-                            FastTokenStore.revokeAll(external.unlink(Change.of(), row.key()), tables, row.key())));
+                    .thenCompose(keys -> {
+                        Change.Builder change = revocation.apply(row.key());
+                        return change == null
+                                ? failed("this device has been logged out; log in again")
+                                : replace(row, new AccountRow(admin, keys), external.unlink(change, row.key()));
+                    });
         });
     }
 
@@ -206,7 +227,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         long expected = accountStatus == null ? Change.ABSENT : accountStatus.version();
         if (!changed.equals(AccountStatus.DEFAULT)) {
             Change.Builder write = Change.of().put(AccountStatus.TABLE, key, changed.encode(), expected);
-            return written(key, (changed.disabled() ? FastTokenStore.revokeAll(write, tables, key) : write).build());
+            return written(key, (changed.disabled() ? revocations.revokeAll(write, key) : write).build());
         }
         return accountStatus == null
                 ? CompletableFuture.completedFuture(null)
@@ -369,6 +390,11 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     @Override
     public FastTokenStore tokens() {
         return tokens;
+    }
+
+    @Override
+    public CredentialRevocations revocations() {
+        return revocations;
     }
 
     @Override

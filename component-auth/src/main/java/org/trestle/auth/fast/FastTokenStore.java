@@ -136,15 +136,9 @@ public final class FastTokenStore {
                         : CompletableFuture.completedFuture(false));
     }
 
-    /** Deletes the tokens of one client, or of all clients of the account if {@code client} is null. */
-    public CompletionStage<Void> revoke(String jid, @Nullable String client) {
-        Change change = (client == null
-                        ? revokeAll(Change.of(), tables, jid)
-                        : Change.of().delete(TABLE, jid + "/" + client))
-                .build();
-        return change.ops().isEmpty()
-                ? CompletableFuture.completedFuture(null)
-                : tables.commit(change).thenAccept(outcome -> {});
+    /** Adds the deletion of one client's tokens to a change. */
+    public static void revoke(Change.Builder change, String jid, String client) {
+        change.delete(TABLE, jid + "/" + client);
     }
 
     /**

@@ -104,7 +104,7 @@ public final class FastLogin {
         }
         byte[] proof = Arrays.copyOfRange(message, separator + 1, message.length);
         ChannelBindings bindings = offer.channel().bindings();
-        FastTokenSlots client = store.read(jid, FastTokenStore.clientName(jid, parameters.userAgentId()));
+        FastTokenSlots client = store.read(jid, device(jid));
         for (FastToken token : client.tokens()) {
             if (token.mechanism() == mechanism
                     && MessageDigest.isEqual(mechanism.proof(token.secret(), "Initiator", bindings), proof)
@@ -126,6 +126,16 @@ public final class FastLogin {
         return SaslStep.Failure.of(LoginRefusal.FAST_TOKEN, jid);
     }
 
+    /** Returns the name of the client installation. */
+    public String device(String jid) {
+        return FastTokenStore.clientName(jid, parameters.userAgentId());
+    }
+
+    /** Returns whether the client has authenticated with a token that has been deleted since. */
+    public boolean isTokenRevoked(String jid) {
+        return used != null && !store.read(jid, device(jid)).tokens().contains(used);
+    }
+
     /**
      * Updates the client's FAST tokens after a successful authentication. Completes with the newly issued token, if
      * any, once it is replicated. If a new token cannot be stored, the result is empty and the login proceeds without
@@ -134,7 +144,7 @@ public final class FastLogin {
     public CompletionStage<Optional<FastToken>> finish(SaslStep.Success success) {
         String jid = success.username() + "@" + offer.domain();
         FastTokenSlots before =
-                verified != null ? verified : store.read(jid, FastTokenStore.clientName(jid, parameters.userAgentId()));
+                verified != null ? verified : store.read(jid, device(jid));
         boolean invalidate = used != null && parameters.invalidate();
         HashedTokenMechanism mechanism = offered(parameters.requestedMechanism());
         if (mechanism == null && used != null && !invalidate && store.isDueForRotation(used)) {

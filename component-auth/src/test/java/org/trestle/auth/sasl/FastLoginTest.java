@@ -89,7 +89,7 @@ final class FastLoginTest extends MechanismsHarness {
                 accounts.importAll((ALICE + ",new\n").getBytes(StandardCharsets.UTF_8), true, report -> true);
             case "disable" -> accounts.enable(ALICE, false).thenCompose(done -> accounts.enable(ALICE, true));
             case "del" -> accounts.del(ALICE).thenCompose(done -> accounts.add(ALICE, "Pa,ss=wörd 1", false));
-            default -> store.revoke(ALICE, null);
+            default -> accounts.revocations().revoke(ALICE, null);
         };
         await(change);
         assertEquals("not-authorized", refusal("phone", token));
@@ -110,7 +110,7 @@ final class FastLoginTest extends MechanismsHarness {
         String token = issue("phone");
         FastLogin login = login("phone", EXPR, false);
         SaslStep.Success success = success(attempt(login, EXPR, token, EXPORTED));
-        await(store.revoke(ALICE, null));
+        await(accounts.revocations().revoke(ALICE, null));
         assertEquals(Optional.empty(), await(login.finish(success)));
         assertEquals(List.of(), store.list(ALICE));
     }

@@ -48,7 +48,7 @@ final class LdapAccountWriter {
         for (int start = 0; start < updates.size(); start += UPDATES_PER_CHANGE) {
             List<SyncPlan.Update> batch = updates.subList(start, Math.min(updates.size(), start + UPDATES_PER_CHANGE));
             Change.Builder change = Change.of();
-            batch.forEach(update -> links.write(change, update.account(), update.link(), update.suspended()));
+            batch.forEach(update -> links.write(change, update.account(), update.link(), update.suspended(), false));
             if (await(cluster.tables().commit(change.build())).applied()) {
                 batch.stream()
                         .filter(update ->

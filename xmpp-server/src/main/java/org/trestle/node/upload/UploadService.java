@@ -1,5 +1,6 @@
 package org.trestle.node.upload;
 
+import org.trestle.auth.accounts.LoginCredential;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Instant;
@@ -136,9 +137,9 @@ public final class UploadService implements FileTransferEndpoints.Uploads, AutoC
 
     @Override
     public CompletionStage<FileTransferEndpoints.Slot> reserve(
-            BareJid account, String filename, long size, @Nullable String contentType) {
+            BareJid account, LoginCredential credential, String filename, long size, @Nullable String contentType) {
         String origin = origin();
-        return slots.issue(account, filename, size, contentType)
+        return slots.issue(account, credential, filename, size, contentType)
                 .thenApply(slot -> new FileTransferEndpoints.Slot(
                         origin + slot.path(), UploadRoute.authorization((UploadRecord.Reserved) slot.state())));
     }

@@ -48,10 +48,11 @@ public final class UserAccessCommands {
     }
 
     private Confirmation disable(ConsoleRequest request) throws ConsoleException {
-        Await.appliedEverywhere(cluster, accounts.enable(request.argument(0), false));
-        String jid = CredentialNormalizer.bareJid(request.argument(0));
+        String jid = UserDeviceCommands.bareJid(request);
         List<Binding> sessions = cluster.directory().bindings(jid);
-        end(sessions);
+        Await.appliedEverywhere(cluster, accounts.enable(jid, false));
+        // Nodes of an earlier release end a session only when its directory entry is removed.
+        end(cluster.directory().bindings(jid));
         return Confirmation.of("user " + jid + " disabled; " + count(sessions) + " ended");
     }
 

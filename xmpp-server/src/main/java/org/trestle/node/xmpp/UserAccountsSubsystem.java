@@ -13,7 +13,7 @@ import org.trestle.node.console.Subsystem;
 import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.users.UserAccessCommands;
 import org.trestle.node.users.UserSearchCommands;
-import org.trestle.node.users.UserTokenCommands;
+import org.trestle.node.users.UserDeviceCommands;
 
 /** Groups the commands for accounts, contacts, administrators, anonymous login, registration and rooms. */
 public final class UserAccountsSubsystem implements Subsystem {
@@ -49,7 +49,7 @@ public final class UserAccountsSubsystem implements Subsystem {
         List<ConsoleCommand<?>> verbs = new ArrayList<>(new UserCommands(cluster, accounts, settings, store).verbs());
         verbs.addAll(new UserSearchCommands(cluster, accounts).commands());
         verbs.addAll(new UserAccessCommands(cluster, accounts).commands());
-        verbs.addAll(new UserTokenCommands(cluster, accounts).commands());
+        verbs.addAll(new UserDeviceCommands(cluster, accounts).commands());
         verbs.addAll(new RosterImportCommands(cluster, accounts).verbs());
         verbs.addAll(new AdminCommands(cluster, accounts).verbs());
         verbs.addAll(new OperatorCommands(cluster, operators, accounts, settings).verbs());
@@ -66,7 +66,7 @@ public final class UserAccountsSubsystem implements Subsystem {
         List<CommandDefinition<?, ?>> definitions = new ArrayList<>(UserCommands.definitions());
         definitions.addAll(UserSearchCommands.definitions());
         definitions.addAll(UserAccessCommands.definitions());
-        definitions.addAll(UserTokenCommands.definitions());
+        definitions.addAll(UserDeviceCommands.definitions());
         definitions.addAll(RosterImportCommands.definitions());
         definitions.addAll(AdminCommands.definitions());
         definitions.addAll(OperatorCommands.definitions());

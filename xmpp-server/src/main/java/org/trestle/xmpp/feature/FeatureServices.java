@@ -1,5 +1,7 @@
 package org.trestle.xmpp.feature;
 
+import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.xmpp.session.ClientSession;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
@@ -54,6 +56,17 @@ public record FeatureServices(
                 ? cluster.directory().binding(full.bareJid().toString(), full.resource())
                 : null;
         return binding == null ? null : endpoints.get(binding.session());
+    }
+
+    /**
+     * Returns the credential of the session that has sent a request, for storing it with whatever the request creates.
+     * Returns null if the sender is not a session, or no longer is. Must be called from the request's handler.
+     */
+    public @Nullable LoginCredential credentialOf(IqRequest request) {
+        Jid from = request.iq().from();
+        return from != null && localSession(from) instanceof ClientSession session && session.loop().inEventLoop()
+                ? session.credential()
+                : null;
     }
 
     /** Returns the principal to which the requests of this address are charged. */

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature;
 
+import org.trestle.auth.accounts.LoginCredential;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.BareJid;
@@ -23,8 +24,8 @@ public interface FileTransferEndpoints {
 
         long maxFileBytes();
 
-        /** Reserves space for a file that is no larger than {@link #maxFileBytes}. */
-        CompletionStage<Slot> reserve(BareJid account, String filename, long size, @Nullable String contentType);
+        /** Reserves space for a file that is no larger than {@link #maxFileBytes}. The slot ends with the credential. */
+        CompletionStage<Slot> reserve(BareJid account, LoginCredential credential, String filename, long size, @Nullable String contentType);
     }
 
     /** The SOCKS5 proxy. */

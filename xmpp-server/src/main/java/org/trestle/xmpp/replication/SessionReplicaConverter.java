@@ -88,6 +88,7 @@ final class SessionReplicaConverter {
             session.suspend();
         }
         session.lifecycle().establish();
+        session.renewCredential();
     }
 
     private static boolean isSuspended(ClientSession session) {

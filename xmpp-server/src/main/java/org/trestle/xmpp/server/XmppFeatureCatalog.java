@@ -1,5 +1,6 @@
 package org.trestle.xmpp.server;
 
+import org.trestle.xmpp.feature.devices.DevicesFeature;
 import java.util.List;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.ImplementedSpecification;
@@ -79,6 +80,7 @@ public final class XmppFeatureCatalog {
                 new ContactFeature(),
                 new AdHocFeature(),
                 new AdminFeature(),
+                new DevicesFeature(PushFeature::devices),
                 new RegisterFeature(),
                 new HostMetaFeature(),
                 new CallsFeature(),

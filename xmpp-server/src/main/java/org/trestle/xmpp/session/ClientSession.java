@@ -1,5 +1,6 @@
 package org.trestle.xmpp.session;
 
+import org.trestle.auth.accounts.LoginCredential;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -36,6 +37,9 @@ import org.trestle.xmpp.xml.Element;
 public final class ClientSession extends Endpoint {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
+    private static final SessionAttribute<LoginCredential> CREDENTIAL =
+            SessionAttribute.of("credential", LoginCredential.UNRECORDED, LoginCredential::decode, LoginCredential::encode);
+
     private final FullJid jid;
     private volatile ConferenceUrlParameters query;
     private final Sessions sessions;
@@ -56,6 +60,10 @@ public final class ClientSession extends Endpoint {
         this.query = stream.query();
         this.sessions = sessions;
         this.lifecycle = new SessionLifecycle(phase);
+        if (phase != Phase.RESTORING) {
+            LoginCredential login = stream.credential();
+            attributes.put(CREDENTIAL, login != null ? login : sessions.enforcer().revocations().issue(jid.bareJid().toString(), ""));
+        }
         this.presenceState = new SessionPresence(this, sessions);
         this.manager = sessions.sessionContext().streamManagers().apply(this);
         // The sequencer keeps the client's stanzas in order, although archived messages go through the Raft log and
@@ -86,6 +94,34 @@ public final class ClientSession extends Endpoint {
      */
     public void query(ConferenceUrlParameters replacement) {
         query = replacement;
+    }
+
+    /** Returns the login that this session was derived from. Runs on the session's event loop. */
+    public LoginCredential credential() {
+        return get(CREDENTIAL).orDevice(DeviceNames.of(jid.bareJid().toString(), jid.resource(), id()));
+    }
+
+    private boolean isRevoked() {
+        return sessions.enforcer().revocations().isRevoked(jid.bareJid().toString(), credential());
+    }
+
+    /** Ends the session if its credential has been revoked. Runs on the session's event loop. */
+    void endIfRevoked() {
+        if (!isRestoring() && isRevoked()) {
+            end(RevocationEnforcer.LOGGED_OUT);
+        }
+    }
+
+    /**
+     * Takes over the login of the session's new stream after a resumption or a move to this node. A session that was
+     * revoked meanwhile ends instead. Runs on the session's event loop.
+     */
+    public void renewCredential() {
+        LoginCredential later = stream().credential();
+        if (later != null && !isRevoked()) {
+            set(CREDENTIAL, get(CREDENTIAL).resumedWith(later));
+        }
+        runLater(this::endIfRevoked);
     }
 
     public SessionLifecycle lifecycle() {

@@ -40,11 +40,11 @@ public final class Sessions implements AutoCloseable {
     private final EndpointContext context;
     private final StreamNegotiationHooks features;
     private final ListenerRegistration subscription;
-    private final ListenerRegistration accountSubscription;
+    private final RevocationEnforcer enforcer;
     private final SessionSettings settings;
     private final SessionAdmission admission;
     private final AtomicInteger count = new AtomicInteger();
-    private final RecentAccountDeletions deletions = new RecentAccountDeletions();
+    
     private volatile boolean open = true;
     private volatile @Nullable String redirectHost;
 
@@ -69,7 +69,8 @@ public final class Sessions implements AutoCloseable {
                 onUnbound(binding, cause);
             }
         });
-        this.accountSubscription = cluster.tables().watch(ACCOUNTS, this::onAccountChanged);
+        this.enforcer = new RevocationEnforcer(cluster, endpoints,
+ binding -> unbind(BareJid.of(binding.account()).withResource(binding.resource()), binding.session()));
     }
 
     public SessionContext sessionContext() {
@@ -120,18 +121,9 @@ public final class Sessions implements AutoCloseable {
         redirectHost = host;
     }
 
-    /** Returns the number of account deletions that this node has seen. */
-    public long accountDeletions() {
-        return deletions.count();
-    }
-
-    /**
-     * Returns whether the account may have been deleted after the moment at which {@link #accountDeletions} returned
-     * {@code seen}.
-     */
-    public boolean isDeletedSince(BareJid account, long seen) {
-        return deletions.isDeletedSince(account.toString(), seen);
-    }
+    public RevocationEnforcer enforcer() {
+ return enforcer;
+ }
 
     /** Returns the text set with {@code xmpp motd add}, or null. */
     @Nullable
@@ -195,23 +187,6 @@ public final class Sessions implements AutoCloseable {
         unbinds.unbind(session, () -> cluster.directory().unbind(account, jid.resource(), session));
     }
 
-    /** Ends the sessions of a deleted account. */
-    private void onAccountChanged(@Nullable Row before, @Nullable Row after) {
-        if (before == null || !AccountIdentity.hasEnded(before, after)) {
-            return;
-        }
-        deletions.add(before.key());
-        for (Binding binding : cluster.directory().bindings(before.key())) {
-            if (endpoints.get(binding.session()) instanceof ClientSession session) {
-                session.close(StreamError.of(StreamError.Condition.NOT_AUTHORIZED, "this account was removed"));
-            } else if (binding.waiting() && binding.node().equals(cluster.self())) {
-                // The deleted account's session awaits takeover by this node. Remove its directory entry, so that it is
-                // not taken over later and its queued stanzas cannot reach a new account with the same name.
-                unbind(BareJid.of(binding.account()).withResource(binding.resource()), binding.session());
-            }
-        }
-    }
-
     private void onUnbound(Binding binding, ClusterSessionDirectory.Cause cause) {
         if (!(endpoints.get(binding.session()) instanceof ClientSession session)) {
             return;
@@ -220,7 +195,7 @@ public final class Sessions implements AutoCloseable {
             return; // The session is already closing and has removed the entry itself.
         }
         if (cause == ClusterSessionDirectory.Cause.CLOSED) {
-            // A session that ends normally is unregistered before its directory entry is removed. This one is still
+// A session that ends normally is unregistered before its directory entry is removed. This one is still
             // registered, so an administrator must have removed the entry.
             session.close(
                     StreamError.of(StreamError.Condition.POLICY_VIOLATION, "an administrator has ended this session"));
@@ -271,6 +246,6 @@ public final class Sessions implements AutoCloseable {
     public void close() {
         open = false;
         subscription.close();
-        accountSubscription.close();
+        enforcer.close();
     }
 }

@@ -411,6 +411,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             session.query(query);
             session.replicateState();
         }
+        session.renewCredential();
         return new ResumeResult.Resumed(session, handled);
     }
 

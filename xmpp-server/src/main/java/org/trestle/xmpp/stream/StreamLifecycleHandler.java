@@ -1,5 +1,6 @@
 package org.trestle.xmpp.stream;
 
+import org.trestle.auth.accounts.LoginCredential;
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.time.Instant;
@@ -38,6 +39,7 @@ public final class StreamLifecycleHandler implements XmppStream {
     private @Nullable StreamListener listener;
     private String id = StreamLevelXmlBuilder.newId();
     private @Nullable Instant validUntil;
+    private @Nullable LoginCredential credential;
     private boolean byToken;
     private boolean headerSent;
     private boolean abandoned;
@@ -220,6 +222,15 @@ public final class StreamLifecycleHandler implements XmppStream {
         byToken = token;
         counters.count(Event.AUTHENTICATED);
         transport.authenticated();
+    }
+
+    public void credential(LoginCredential login) {
+        credential = login;
+    }
+
+    @Override
+    public @Nullable LoginCredential credential() {
+        return credential;
     }
 
     public void largestStanza(int bytes) {

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.stream;
 
+import org.trestle.auth.accounts.LoginCredential;
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.time.Instant;
@@ -100,6 +101,11 @@ public interface XmppStream {
     /** Returns when the peer's credentials expire (RFC 6120 13.7.2.3), or null if they do not. */
     @Nullable
     Instant validUntil();
+
+    /** Returns the login with which a client has authenticated, or null for any other stream. */
+    default @Nullable LoginCredential credential() {
+        return null;
+    }
 
     /** Requests an acknowledgement from the peer (XEP-0198 4). */
     void requestAcknowledgement();

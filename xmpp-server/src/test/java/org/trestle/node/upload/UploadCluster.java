@@ -2,6 +2,7 @@ package org.trestle.node.upload;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import org.trestle.auth.accounts.LoginCredential;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.File;
 import java.io.IOException;
@@ -66,7 +67,7 @@ final class UploadCluster implements AutoCloseable {
 
         FileTransferEndpoints.Slot slot(BareJid account, String name, long size, @Nullable String type)
                 throws Exception {
-            return service.reserve(account, name, size, type)
+            return service.reserve(account, LoginCredential.UNRECORDED, name, size, type)
                     .toCompletableFuture()
                     .get(1, TimeUnit.MINUTES);
         }

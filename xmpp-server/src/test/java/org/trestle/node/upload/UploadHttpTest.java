@@ -10,6 +10,7 @@ import static org.trestle.node.upload.UploadCluster.ALICE;
 import static org.trestle.node.upload.UploadCluster.BOB;
 import static org.trestle.node.upload.UploadCluster.content;
 
+import org.trestle.auth.accounts.CredentialRevocations;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.http.HttpResponse;
@@ -69,6 +70,27 @@ final class UploadHttpTest {
 
     private static String statusLine(Socket socket) throws IOException {
         return new String(socket.getInputStream().readNBytes("HTTP/1.1 200".length()), UTF_8);
+    }
+
+    @Test
+    void aSlotEndsWithItsCredentialAndAStoredFileStays() throws Exception {
+        CredentialRevocations revocations = new CredentialRevocations(node.member.tables());
+        String alice = UploadCluster.ALICE.toString();
+        List<FileTransferEndpoints.Slot> slots = new ArrayList<>();
+        for (String device : List.of("phone", "phone", "phone", "desk")) {
+            slots.add(node.service.reserve(UploadCluster.ALICE, revocations.issue(alice, device), "a", 2, null).toCompletableFuture().join());
+        }
+        assertEquals(201, node.put(slots.get(0), content(2)));
+        try (Socket begun = node.connect()) {
+            begun.getOutputStream().write(putHead(slots.get(1), 2, "Expect: 100-continue\r\n"));
+            assertEquals("HTTP/1.1 100 Continue\r\n\r\n", new String(begun.getInputStream().readNBytes(25), UTF_8));
+            revocations.revoke(alice, List.of("phone")).toCompletableFuture().join();
+            begun.getOutputStream().write(content(2));
+            assertEquals("HTTP/1.1 409", statusLine(begun));
+        }
+        assertEquals(404, node.put(slots.get(2), content(2)));
+        assertEquals(201, node.put(slots.get(3), content(2)));
+        assertEquals(200, node.get(slots.get(0).url()).statusCode());
     }
 
     @Test

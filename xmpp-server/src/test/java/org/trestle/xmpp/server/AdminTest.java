@@ -148,13 +148,15 @@ final class AdminTest {
                         "get-registered-users-num",
                         "get-user-lastlogin",
                         "get-user-roster",
-                        "reenable-user",
+                        "list",
+"logout",
+"reenable-user",
                         "set-motd",
                         "set-welcome",
                         "user-stats"),
                 List.copyOf(nodes));
         IqRequester bob = new IqRequester(cluster.node(1).client("bob", "b"));
-        assertEquals(List.of(), bob.get(SERVER, list).children());
+        assertEquals(List.of("Show My Devices", "Log Out a Device"), bob.get(SERVER, list).children().stream().map(item -> item.attribute("name")).toList());
         bob.refused(Iq.Type.SET, SERVER, execute("add-user"), Condition.FORBIDDEN);
         String node = "<query xmlns='http://jabber.org/protocol/disco#info' node='" + ADMIN + "#add-user'/>";
         bob.refused(Iq.Type.GET, SERVER, node, Condition.ITEM_NOT_FOUND);
@@ -308,12 +310,12 @@ final class AdminTest {
     }
 
     @Test
-    void changesAPasswordWithoutEndingTheSession() throws Exception {
+    void changesAPasswordAndEndsTheSession() throws Exception {
         Peer bob = cluster.node(1).client("bob", "b");
         done(admin, "change-user-password", Map.of("accountjid", List.of(jid("bob")), "password", List.of("two")));
         assertTrue(KeyDerivation.matchesNow(
                 Objects.requireNonNull(accounts(1).keys(jid("bob"))).sha1(), "two"));
-        bob.expectNothing();
+        assertNotNull(bob.ended());
         refused(
                 admin,
                 "change-user-password",

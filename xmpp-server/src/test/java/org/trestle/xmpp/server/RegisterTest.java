@@ -62,13 +62,13 @@ final class RegisterTest {
     }
 
     @Test
-    void aNewPasswordIsKnownOnEveryNodeAndEndsNoSession() throws Exception {
+    void aNewPasswordIsKnownOnEveryNodeAndEndsOnlyTheOtherSessions() throws Exception {
         Peer other = cluster.node(1).client("alice", "b");
         assertNull(asks.result(Iq.Type.SET, SERVER, query("<username>alice</username><password>two</password>")));
         assertTrue(fits(1, "two"));
         assertFalse(fits(1, "one"));
         alice.expectNothing();
-        other.expectNothing();
+        assertNotNull(other.ended());
         assertNull(asks.result(Iq.Type.SET, ALICE, query("<username>Alice</username><password>three</password>")));
     }
 

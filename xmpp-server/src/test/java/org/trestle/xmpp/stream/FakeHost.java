@@ -1,5 +1,7 @@
 package org.trestle.xmpp.stream;
 
+import org.trestle.xmpp.stream.c2s.UnboundLogin;
+import org.trestle.auth.accounts.LoginCredential;
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -84,6 +86,24 @@ public final class FakeHost implements ClientStreamBackend, ComponentStreamBacke
     @Override
     public @Nullable String redirectHost() {
         return elsewhere;
+    }
+
+    @Override
+    public UnboundLogin login(BareJid account, String device, Runnable revoked) {
+        return new UnboundLogin() {
+            @Override
+            public LoginCredential credential() {
+                return LoginCredential.UNRECORDED;
+            }
+
+            @Override
+            public @Nullable StreamError revocation() {
+                return null;
+            }
+
+            @Override
+            public void close() {}
+        };
     }
 
     @Override

@@ -1,5 +1,6 @@
 package org.trestle.node.upload.catalog;
 
+import org.trestle.auth.accounts.LoginCredential;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.security.SecureRandom;
@@ -68,19 +69,19 @@ public final class SlotIssuer {
      * {@link StanzaErrorException} if a quota is reached.
      */
     public CompletionStage<UploadRecord> issue(
-            BareJid account, String filename, long size, @Nullable String contentType) {
+            BareJid account, LoginCredential credential, String filename, long size, @Nullable String contentType) {
         String name = UploadNameSanitizer.fileName(filename);
         String type = UploadNameSanitizer.contentType(contentType);
         if (!pending.tryAcquire(account.toString())) {
             return CompletableFuture.failedFuture(
                     refusal("too many slot requests are in progress; retry in a moment", null));
         }
-        CompletionStage<UploadRecord> slot = queue.submit(account, () -> reserve(account.toString(), name, size, type));
+        CompletionStage<UploadRecord> slot = queue.submit(account, () -> reserve(account.toString(), credential, name, size, type));
         return slot.whenComplete((issued, failure) -> pending.release(account.toString()))
                 .thenCompose(issued -> tables.awaitAppliedEverywhere().thenApply(everywhere -> issued));
     }
 
-    private CompletionStage<UploadRecord> reserve(String account, String name, long size, String type) {
+    private CompletionStage<UploadRecord> reserve(String account, LoginCredential credential, String name, long size, String type) {
         StanzaErrorException refusal = checkQuotas(account, 1, size);
         // Check for space in the replicated state. Upload records have a lower priority than other account data, so
         // that they cannot crowd out rosters.
@@ -98,7 +99,7 @@ public final class SlotIssuer {
                 type,
                 size,
                 now,
-                new UploadRecord.Reserved(randomHex(), now.plus(SLOT_LIFETIME)),
+                new UploadRecord.Reserved(randomHex(), now.plus(SLOT_LIFETIME), credential),
                 Change.ABSENT);
         return store.save(slot).thenCompose(saved -> {
             // Check the quotas again after the commit, because other nodes may have issued slots concurrently. The

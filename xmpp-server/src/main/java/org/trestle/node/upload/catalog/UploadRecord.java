@@ -1,5 +1,6 @@
 package org.trestle.node.upload.catalog;
 
+import org.trestle.auth.accounts.LoginCredential;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.time.Instant;
@@ -37,9 +38,9 @@ public record UploadRecord(
 
     /**
      * The state of a slot whose content has not been uploaded yet. The client may upload with {@code token} until
-     * {@code deadline}.
+     * {@code deadline}, unless {@code credential} is revoked.
      */
-    public record Reserved(String token, Instant deadline) implements State {}
+    public record Reserved(String token, Instant deadline, LoginCredential credential) implements State {}
 
     /**
      * The content is stored.
@@ -98,6 +99,7 @@ public record UploadRecord(
             } else if (state instanceof Reserved reserved) {
                 out.writeUTF(reserved.token());
                 out.writeLong(reserved.deadline().toEpochMilli());
+                out.writeUTF(reserved.credential().encode());
             }
         });
     }
@@ -115,7 +117,7 @@ public record UploadRecord(
                         Instant.ofEpochMilli(in.readLong()),
                         in.readBoolean()
                                 ? readStored(in)
-                                : new Reserved(in.readUTF(), Instant.ofEpochMilli(in.readLong())),
+                                : new Reserved(in.readUTF(), Instant.ofEpochMilli(in.readLong()), in.available() > 0 ? LoginCredential.decode(in.readUTF()) : LoginCredential.UNRECORDED),
                         row.version()));
     }
 

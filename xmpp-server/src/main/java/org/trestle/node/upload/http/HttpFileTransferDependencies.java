@@ -1,5 +1,8 @@
 package org.trestle.node.upload.http;
 
+import org.trestle.node.upload.catalog.UploadRecord;
+import org.trestle.auth.accounts.CredentialRevocations;
+import org.jspecify.annotations.Nullable;
 import io.micrometer.core.instrument.Counter;
 import java.io.Closeable;
 import java.time.Instant;
@@ -31,6 +34,17 @@ record HttpFileTransferDependencies(
         Counter sentBytes,
         Counter failures) {
     private static final Logger LOG = LoggerFactory.getLogger(HttpFileTransferDependencies.class);
+
+    /** Returns the upload with this ID, or null if there is none or it is a slot whose credential has been revoked. */
+    @Nullable
+    UploadRecord upload(String id) {
+        UploadRecord upload = store.get(id);
+        return upload != null
+                        && upload.state() instanceof UploadRecord.Reserved slot
+                        && new CredentialRevocations(cluster.tables()).isRevoked(upload.account(), slot.credential())
+                ? null
+                : upload;
+    }
 
     /**
      * Closes a file or a connection on the disk executor, so that the caller does not block, and then runs

@@ -64,7 +64,7 @@ final class UploadReceiver implements BodySink {
      * upload.
      */
     private CompletionStage<Void> extendSlot() {
-        UploadRecord current = context.store().get(slot.id());
+        UploadRecord current = context.upload(slot.id());
         if (current == null || !(current.state() instanceof UploadRecord.Reserved reserved)) {
             return CompletableFuture.failedFuture(slotLost());
         }
@@ -75,7 +75,7 @@ final class UploadReceiver implements BodySink {
         // A version conflict is ignored here. It means that the slot was extended, used or deleted concurrently, and
         // the slot is checked again when the next chunk arrives.
         return context.store()
-                .save(current.with(new UploadRecord.Reserved(reserved.token(), now.plus(SlotIssuer.SLOT_LIFETIME))))
+                .save(current.with(new UploadRecord.Reserved(reserved.token(), now.plus(SlotIssuer.SLOT_LIFETIME), reserved.credential())))
                 .thenAccept(saved -> {});
     }
 
@@ -113,7 +113,7 @@ final class UploadReceiver implements BodySink {
     }
 
     private boolean commit(UploadRecord.Stored file) throws IOException {
-        UploadRecord current = context.store().get(slot.id());
+        UploadRecord current = context.upload(slot.id());
         return current != null
                 && current.stored() == null
                 && BlockingAsyncAdapter.await(context.store().save(current.with(file)));

@@ -124,7 +124,7 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
 
     private @Nullable UploadRecord find(HttpRequest request) {
         UploadNameSanitizer.Address address = UploadNameSanitizer.parsePath(request.path());
-        UploadRecord upload = address == null ? null : context.store().get(address.id());
+        UploadRecord upload = address == null ? null : context.upload(address.id());
         return address != null
                         && upload != null
                         && upload.name().equals(address.name())

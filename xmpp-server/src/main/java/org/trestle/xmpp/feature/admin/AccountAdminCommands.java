@@ -200,7 +200,7 @@ final class AccountAdminCommands {
     private CompletionStage<AdHocStep> password() {
         return AdminForms.form(
                 "Changing a Password",
-                "The account keeps its sessions; the next login needs the new password.",
+                "All devices of the account are logged out, and need the new password.",
                 List.of(
                         Field.of(Kind.JID_SINGLE, "accountjid", "The address of the account")
                                 .asRequired(),

@@ -46,7 +46,7 @@ final class PushEnableDisableHandler {
                 service,
                 Objects.requireNonNullElse(request.element().attribute("node"), ""),
                 form == null ? "" : XmlWriter.text(form, ""),
-                session.address().resource());
+                session.address().resource(), session.credential());
         StanzaError refusal = refusal(registration);
         if (refusal != null) {
             request.refuse(refusal);
@@ -88,10 +88,7 @@ final class PushEnableDisableHandler {
 
     /** Returns the requesting session, or refuses the request and returns null. */
     private @Nullable ClientSession sender(IqRequest request) {
-        Binding binding = request.iq().from() instanceof FullJid from
-                ? services.cluster().directory().binding(from.bareJid().toString(), from.resource())
-                : null;
-        if (binding != null && services.endpoints().get(binding.session()) instanceof ClientSession session) {
+        if (request.iq().from() instanceof FullJid from && services.localSession(from) instanceof ClientSession session) {
             return session;
         }
         request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "only a client can change its push registrations"));

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature.push;
 
+import org.trestle.auth.accounts.LoginCredential;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -12,8 +13,9 @@ import org.trestle.xmpp.jid.Jid;
  * @param node identifies the device at the service; empty if the client gave none
  * @param options the XML of the form that the service expects with each notification, usually with a secret; empty if there is none
  * @param resource the resource of the session that last enabled the registration, by which the device's session is recognized
+ * @param credential the login of that session; the registration ends with it
  */
-record PushRegistration(Jid service, String node, String options, String resource) {
+record PushRegistration(Jid service, String node, String options, String resource, LoginCredential credential) {
 
     /** Returns whether the registration is for this service and node. A null node matches all nodes of the service. */
     boolean isFor(Jid otherService, @Nullable String otherNode) {

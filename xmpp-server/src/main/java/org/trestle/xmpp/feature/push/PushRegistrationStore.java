@@ -1,5 +1,8 @@
 package org.trestle.xmpp.feature.push;
 
+import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.xmpp.session.DeviceNames;
+import org.trestle.auth.accounts.CredentialRevocations;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,11 +37,13 @@ final class PushRegistrationStore {
     private static final int MAX_ATTEMPTS = 10;
 
     private final Tables tables;
+    private final CredentialRevocations revocations;
     private final AccountTaskQueue queue = new AccountTaskQueue();
     private final Map<String, BareJid> owners = new ConcurrentHashMap<>();
 
     PushRegistrationStore(Tables tables) {
         this.tables = tables;
+        this.revocations = new CredentialRevocations(tables);
     }
 
     /** Starts watching the table, to maintain the fingerprint index that {@link #owner} uses. */
@@ -64,13 +69,17 @@ final class PushRegistrationStore {
         return owners.get(fingerprint);
     }
 
+    /** Returns the account's registrations whose credential is valid. The next write removes the others from the row. */
     List<PushRegistration> of(BareJid account) {
-        return decode(tables.get(TABLE, account.toString()));
+        return valid(tables.get(TABLE, account.toString()));
+    }
+
+    private List<PushRegistration> valid(@Nullable Row row) {
+        return row == null ? List.of() : without(decode(row), each -> revocations.isRevoked(row.key(), each.credential()));
     }
 
     /**
-     * Adds or updates a registration. Nothing is written if it is unchanged, which is common because apps register
-     * again at every login.
+     * Adds or updates a registration. Nothing is written if the same login repeats it.
      */
     CompletionStage<Void> put(BareJid account, PushRegistration registration, ResumptionHooks session) {
         return update(account, session, before -> {
@@ -104,7 +113,7 @@ final class PushRegistrationStore {
     private CompletionStage<Void> attempt(
             String key, @Nullable ResumptionHooks session, UnaryOperator<List<PushRegistration>> edit, int number) {
         Row row = tables.get(TABLE, key);
-        List<PushRegistration> before = decode(row);
+        List<PushRegistration> before = valid(row);
         List<PushRegistration> after = edit.apply(before);
         if (after.equals(before)) {
             return CompletableFuture.completedFuture(null);
@@ -133,6 +142,10 @@ final class PushRegistrationStore {
                 out.writeUTF(each.options());
                 out.writeUTF(each.resource());
             }
+            // The credentials come last, where earlier releases ignore them.
+            for (PushRegistration each : registrations) {
+                out.writeUTF(each.credential().encode());
+            }
         });
     }
 
@@ -143,7 +156,14 @@ final class PushRegistrationStore {
         return FORMAT.read(row.value(), in -> {
             List<PushRegistration> registrations = new ArrayList<>();
             for (int count = in.readUnsignedByte(); count > 0; count--) {
-                registrations.add(new PushRegistration(Jid.of(in.readUTF()), in.readUTF(), in.readUTF(), in.readUTF()));
+                registrations.add(new PushRegistration(Jid.of(in.readUTF()), in.readUTF(), in.readUTF(), in.readUTF(), LoginCredential.UNRECORDED));
+            }
+            for (int i = 0; i < registrations.size(); i++) {
+                PushRegistration each = registrations.get(i);
+                LoginCredential credential = in.available() > 0
+                        ? LoginCredential.decode(in.readUTF())
+                        : LoginCredential.UNRECORDED.orDevice(DeviceNames.ofResource(row.key(), each.resource()));
+                registrations.set(i, new PushRegistration(each.service(), each.node(), each.options(), each.resource(), credential));
             }
             return registrations;
         });

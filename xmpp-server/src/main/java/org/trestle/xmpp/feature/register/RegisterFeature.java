@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature.register;
 
+import org.trestle.auth.accounts.LoginCredential;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +35,7 @@ import org.trestle.xmpp.xml.Element;
 
 /**
  * Implements XEP-0077 with the fields username and password. Users can remove their account and change their password;
- * a new password is effective on all nodes when the response arrives, and ends no session. New accounts can be
+ * a new password is effective on all nodes when the response arrives, and logs out the other devices. New accounts can be
  * registered only if the operator has enabled that, and at a limited rate per address.
  */
 public final class RegisterFeature implements Feature {
@@ -112,7 +113,7 @@ public final class RegisterFeature implements Feature {
             return;
         }
         if (query.child("remove", NAMESPACE) == null) {
-            password(services.accounts(), account, request);
+            password(services, account, request);
         } else if (query.children().size() == 1) {
             remove(services, account.toString(), request);
         } else {
@@ -144,15 +145,18 @@ public final class RegisterFeature implements Feature {
         });
     }
 
-    private static void password(Accounts accounts, Jid account, IqRequest request) {
+    private static void password(FeatureServices services, Jid account, IqRequest request) {
         String username = text(request.element(), "username");
         String password = text(request.element(), "password");
+        LoginCredential requester = services.credentialOf(request);
         if (username == null || password == null) {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, "both username and password are required"));
         } else if (!isOwn(username, account)) {
             request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "the password of another account cannot be changed"));
+        } else if (requester == null) {
+            request.refuse(StanzaError.of(Condition.NOT_AUTHORIZED, "this session has ended; log in again"));
         } else {
-            accounts.passwd(account.toString(), password).whenComplete((done, failed) -> {
+            services.accounts().changeOwnPassword(account.toString(), password, requester).whenComplete((done, failed) -> {
                 if (failed == null) {
                     request.answer();
                 } else {

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature.upload;
 
+import org.trestle.auth.accounts.LoginCredential;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.Set;
@@ -35,7 +36,7 @@ public final class UploadFeature implements Feature {
                 "upload",
                 NAMESPACE,
                 () -> describe(files.uploads()),
-                (request, account) -> requestSlot(files.uploads(), request, account));
+                (request, account) -> requestSlot(files.uploads(), request, account, context.services().credentialOf(request)));
     }
 
     private static @Nullable DiscoInfo describe(FileTransferEndpoints.@Nullable Uploads uploads) {
@@ -51,11 +52,11 @@ public final class UploadFeature implements Feature {
     }
 
     private static void requestSlot(
-            FileTransferEndpoints.@Nullable Uploads uploads, IqRequest request, BareJid account) {
+            FileTransferEndpoints.@Nullable Uploads uploads, IqRequest request, BareJid account, @Nullable LoginCredential credential) {
         Element element = request.element();
         String filename = element.attribute("filename");
         String size = String.valueOf(element.attribute("size")).strip();
-        if (uploads == null || request.iq().type() != Iq.Type.GET || !element.is("request", NAMESPACE)) {
+        if (uploads == null || credential == null || request.iq().type() != Iq.Type.GET || !element.is("request", NAMESPACE)) {
             request.refuse(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
         } else if (filename == null || filename.isEmpty() || !size.matches("\\+?0{0,20}[1-9][0-9]{0,30}")) {
             request.refuse(StanzaError.of(
@@ -64,7 +65,7 @@ public final class UploadFeature implements Feature {
         } else if (new BigInteger(size).compareTo(BigInteger.valueOf(uploads.maxFileBytes())) > 0) {
             request.refuse(tooLarge(uploads.maxFileBytes()));
         } else {
-            uploads.reserve(account, filename, Long.parseLong(size), element.attribute("content-type"))
+            uploads.reserve(account, credential, filename, Long.parseLong(size), element.attribute("content-type"))
                     .whenComplete((slot, failure) -> {
                         if (failure == null) {
                             request.answer(element(slot));

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.session.binding;
 
+import org.trestle.xmpp.session.DeviceNames;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -167,8 +168,8 @@ final class ResourceBinder {
                     "the cluster has no memory left for more sessions; try again later")));
             return;
         }
-        ClientSession session =
-                sessions.create(cluster.self() + "." + names.of(8), jid, claim.stream, SessionLifecycle.Phase.BINDING);
+        String id = DeviceNames.sessionId(cluster.self() + "." + names.of(8), jid, claim.stream.credential());
+        ClientSession session = sessions.create(id, jid, claim.stream, SessionLifecycle.Phase.BINDING);
         if (previous != null && !previous.node().equals(cluster.self())) {
             session.guardOrderAfterRebind();
         }

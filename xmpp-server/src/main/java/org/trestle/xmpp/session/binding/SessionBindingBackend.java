@@ -1,5 +1,6 @@
 package org.trestle.xmpp.session.binding;
 
+import org.trestle.xmpp.stream.c2s.UnboundLogin;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.net.InetAddress;
 import java.util.List;
@@ -83,13 +84,8 @@ public final class SessionBindingBackend implements ClientStreamBackend {
     }
 
     @Override
-    public long accountDeletions() {
-        return sessions.accountDeletions();
-    }
-
-    @Override
-    public boolean isDeletedSince(BareJid account, long seen) {
-        return sessions.isDeletedSince(account, seen);
+    public UnboundLogin login(BareJid account, String device, Runnable revoked) {
+        return sessions.enforcer().login(account, device, revoked);
     }
 
     @Override

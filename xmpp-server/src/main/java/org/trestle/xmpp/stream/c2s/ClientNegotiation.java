@@ -1,5 +1,6 @@
 package org.trestle.xmpp.stream.c2s;
 
+import org.trestle.auth.sasl.FastLogin;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,8 +36,9 @@ final class ClientNegotiation {
     private @Nullable String domain;
     private @Nullable String announced;
     private @Nullable BareJid account;
-    /** The number of account deletions that this node had seen when the authentication started. */
-    private long deletionsSeen;
+    private @Nullable UnboundLogin login;
+    /** Whether the client has asked to resume a session, which can move the stream to another event loop. */
+    private volatile boolean resuming;
 
     /** @param features supplies the stream features for the current state */
     ClientNegotiation(
@@ -107,22 +109,40 @@ final class ClientNegotiation {
     }
 
     /**
-     * Records the number of account deletions so far. Must be called before credentials are read, so that
-     * {@link #closeIfDeleted} detects every later deletion.
+     * Issues the credential for a successful SASL exchange. Returns false if the client's password or token was revoked
+     * during the exchange. Any later revocation covers the credential itself.
      */
-    void authenticationStarted() {
-        deletionsSeen = host.accountDeletions();
+    boolean issueCredential(SaslStep.Success success, @Nullable FastLogin fast) {
+        BareJid jid = BareJid.of(success.username(), domain());
+        stopWatchingLogin();
+        UnboundLogin issued = host.login(jid, fast == null ? "" : fast.device(jid.toString()), this::onRevoked);
+        login = issued;
+        stream.credential(issued.credential());
+        return (success.passwordVersion().isEmpty() || host.mechanisms().isCurrent(domain(), success))
+                && (fast == null || !fast.isTokenRevoked(jid.toString()));
+    }
+
+    /** Closes a waiting stream. One that may be changing its event loop is checked by its next step instead. */
+    private void onRevoked() {
+        stream.later(() -> {
+            if (!resuming) {
+                closeIfRevoked();
+            }
+        });
+    }
+
+    void resumptionStarted() {
+        resuming = true;
+    }
+
+    void stopWatchingLogin() {
+        if (login != null) {
+            login.close();
+        }
     }
 
     void authenticated(SaslStep.Success success) {
         account = BareJid.of(success.username(), domain());
-        // The account may have been deleted during this login. A login against an external user directory can do that
-        // itself, if the name used to belong to another user. If the client's password belongs to the account that
-        // exists now, ignore the deletion.
-        long deletions = host.accountDeletions();
-        if (host.isDeletedSince(account, deletionsSeen) && host.mechanisms().isCurrent(domain(), success)) {
-            deletionsSeen = deletions;
-        }
         phase = Phase.UNBOUND;
         stream.authenticated(success.until(), success.byToken());
         stream.largestStanza(host.maxStanzaBytes(account));
@@ -136,6 +156,7 @@ final class ClientNegotiation {
     /** Records that the stream has a new or a resumed session. */
     void bound() {
         phase = Phase.BOUND;
+        stopWatchingLogin(); // The session is in the directory now, and is watched instead.
         admission.established();
     }
 
@@ -147,16 +168,12 @@ final class ClientNegotiation {
         }
     }
 
-    /**
-     * Closes the stream if its account has been deleted since authentication started, and returns whether it did.
-     * Deleting an account ends only the sessions that exist at that moment, so a stream that is still negotiating needs
-     * this check.
-     */
-    boolean closeIfDeleted() {
-        boolean deleted = account != null && host.isDeletedSince(account, deletionsSeen);
-        if (deleted) {
-            stream.close(StreamError.of(StreamError.Condition.NOT_AUTHORIZED, "this account was removed"));
+    /** Closes the stream if its login was revoked before it had a session, and returns whether it did. */
+    boolean closeIfRevoked() {
+        StreamError error = login == null ? null : login.revocation();
+        if (error != null) {
+            stream.close(error);
         }
-        return deleted;
+        return error != null;
     }
 }

@@ -204,7 +204,7 @@ final class ClientProtocol implements StreamProtocolHandler {
     }
 
     private void unbound(Token.Child child) {
-        if (!negotiation.closeIfDeleted() && !negotiate(child)) {
+        if (!negotiation.closeIfRevoked() && !negotiate(child)) {
             stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "bind a resource first"));
         }
     }
@@ -236,6 +236,7 @@ final class ClientProtocol implements StreamProtocolHandler {
     @Override
     public void streamEnded() {
         features.forEach(StreamFeature::streamEnded);
+        negotiation.stopWatchingLogin();
         admission.finish();
         StreamListener session = stream.listener();
         StreamManagementCallbacks management = session == null ? null : session.management();

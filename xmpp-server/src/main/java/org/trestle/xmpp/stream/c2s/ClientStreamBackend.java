@@ -36,18 +36,13 @@ public interface ClientStreamBackend {
         return null;
     }
 
-    /** Returns the number of account deletions that this node has seen. */
-    default long accountDeletions() {
-        return 0;
-    }
-
     /**
-     * Returns whether the account may have been deleted after the moment at which {@link #accountDeletions} returned
-     * {@code seen}.
+     * Issues the credential of a client that has just authenticated, and starts to watch it.
+     *
+     * @param device the name of the client installation, or empty if the client has not identified itself
+     * @param revoked runs on any thread when the credential is revoked or its account is deleted
      */
-    default boolean isDeletedSince(BareJid account, long seen) {
-        return false;
-    }
+    UnboundLogin login(BareJid account, String device, Runnable revoked);
 
     /** Returns the listener for login events. */
     default LoginListener logins() {

@@ -61,7 +61,7 @@ final class InlineNegotiation {
                     .attribute("token", token.secret())
                     .build());
         }
-        if (negotiation.closeIfDeleted()) {
+        if (negotiation.closeIfRevoked()) {
             return;
         }
         Element resume = request.resume();
@@ -77,6 +77,7 @@ final class InlineNegotiation {
         }
         // Start the resumption in a later task. It can move the stream to another event loop, and the current task
         // still uses the stream after this method has returned.
+        negotiation.resumptionStarted();
         CompletableFuture<Void> start = new CompletableFuture<>();
         stream.await(
                 start.thenCompose(started -> stream.hasEnded()
@@ -92,6 +93,7 @@ final class InlineNegotiation {
             negotiation.bound();
             // No stream features follow the success element, because the resumed stream continues (XEP-0198 9.2).
             stream.open(resumed.listener(), () -> sendSuccess(sessions.addressOf(resumed.listener())));
+            negotiation.closeIfRevoked();
         } else if (result instanceof ResumeResult.Failed failed) {
             results.add(StreamManagementFeature.failed(failed.condition(), failed.handled()));
             bind();
@@ -152,7 +154,7 @@ final class InlineNegotiation {
             negotiation.sendFeatures();
             sessions.sendCounted(session, queued);
         });
-        negotiation.closeIfDeleted();
+        negotiation.closeIfRevoked();
     }
 
     private static @Nullable Element enableStreamManagement(StreamListener session, Element bind) {

@@ -94,7 +94,7 @@ final class ResourceBindingFeature implements StreamFeature {
                 stream.answer(result(iq, bound.jid()));
             });
             negotiation.completed(this);
-            negotiation.closeIfDeleted();
+            negotiation.closeIfRevoked();
         } else if (result instanceof BindResult.Refused refused) {
             String text = refused.error().text();
             host.logins()

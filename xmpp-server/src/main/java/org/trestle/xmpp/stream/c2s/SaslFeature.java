@@ -164,7 +164,7 @@ final class SaslFeature implements StreamFeature {
     }
 
     private void auth(Element element, SaslOffer offer) {
-        negotiation.authenticationStarted();
+        
         String mechanism = element.attribute("mechanism");
         this.mechanism = mechanism == null ? "" : mechanism;
         if (exchange != null) {
@@ -237,6 +237,10 @@ final class SaslFeature implements StreamFeature {
                     : Base64.getEncoder().encodeToString(challenge.data());
             stream.sendXml("<challenge xmlns='" + profile + "'>" + data + "</challenge>");
         } else if (step instanceof SaslStep.Success success) {
+            if (!negotiation.issueCredential(success, fast)) {
+                refuse(LoginRefusal.UNAVAILABLE, "the password or token was changed during the login; try again");
+                return;
+            }
             exchange = null;
             open = null;
             if (request != null && inline != null && offer != null) {

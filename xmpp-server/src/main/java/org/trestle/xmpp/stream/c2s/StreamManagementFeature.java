@@ -158,6 +158,7 @@ final class StreamManagementFeature implements StreamFeature {
             sendFailed(StanzaError.Condition.BAD_REQUEST, null);
             return;
         }
+        negotiation.resumptionStarted();
         stream.await(host.resume(stream, account, id, handled), (result, failure) -> resumeDone(id, result));
     }
 
@@ -166,6 +167,7 @@ final class StreamManagementFeature implements StreamFeature {
             negotiation.bound();
             stream.open(resumed.listener(), () -> send(resumed(previous, resumed.handled())));
             negotiation.completed(this);
+            negotiation.closeIfRevoked();
         } else if (result instanceof ResumeResult.Failed refusal) {
             sendFailed(refusal.condition(), refusal.handled());
         } else {

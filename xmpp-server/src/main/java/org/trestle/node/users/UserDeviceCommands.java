@@ -1,5 +1,9 @@
 package org.trestle.node.users;
 
+import org.trestle.xmpp.feature.push.PushFeature;
+import org.trestle.xmpp.feature.devices.Device;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.feature.devices.AccountDevices;
 import java.util.List;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Accounts;
@@ -18,8 +22,8 @@ import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.shell.ConsoleException;
 
-/** The commands that list and revoke the FAST tokens (XEP-0484) with which a user's clients log in without the password. */
-public final class UserTokenCommands {
+/** The commands that list a user's devices and FAST tokens (XEP-0484), and that log devices out. */
+public final class UserDeviceCommands {
     private static final OutputFields<FastTokenSlots> CLIENT = OutputFields.<FastTokenSlots>of()
             .with("Client", "client", OutputSchema.TEXT, FastTokenSlots::client)
             .with(
@@ -43,31 +47,42 @@ public final class UserTokenCommands {
                     OutputSchema.TEXT,
                     client -> newest(client).expiry());
 
+    private static final OutputFields<Device> DEVICE = OutputFields.<Device>of()
+            .with("Client", "client", OutputSchema.TEXT, Device::name)
+            .with("Description", "description", OutputSchema.TEXT, Device::description)
+            .with("Sessions", "resources", OutputSchema.column(OutputSchema.TEXT), Device::resources)
+            .optional("Token issued", "tokenIssued", OutputSchema.TEXT, Device::tokenIssued)
+            .with("Push", "push", OutputSchema.FLAG, Device::push);
+
     private final Cluster cluster;
+    private final AccountDevices devices;
     private final Accounts accounts;
 
-    public UserTokenCommands(Cluster cluster, Accounts accounts) {
+    public UserDeviceCommands(Cluster cluster, Accounts accounts) {
         this.cluster = cluster;
         this.accounts = accounts;
+        this.devices = new AccountDevices(cluster, accounts, PushFeature::devices);
     }
 
     public List<ConsoleCommand<?>> commands() {
         return CommandDefinition.bind(definitions(), this);
     }
 
-    public static List<CommandDefinition<UserTokenCommands, ?>> definitions() {
+    public static List<CommandDefinition<UserDeviceCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.readOnly(
+                CommandDefinition.readOnly("xmpp user devices", "<jid>", "lists the devices of a user that have a session, a FAST token or push notifications",
+ OutputFields.blocks("devices", DEVICE, "no device of this user is logged in"), UserDeviceCommands::devices),
+ CommandDefinition.readOnly(
                         "xmpp user tokens",
                         "<jid>",
                         "lists the clients of a user that can log in with a FAST token",
                         OutputFields.blocks("clients", CLIENT, "no client of this user has a token"),
-                        UserTokenCommands::list),
+                        UserDeviceCommands::list),
                 CommandDefinition.change(
                         "xmpp user revoke",
                         "<jid> [<client>]",
-                        "revokes the FAST tokens of one client or of all clients of a user, and ends those clients' sessions",
-                        UserTokenCommands::revoke));
+                        "logs out one device or all devices of a user: ends their sessions, FAST tokens, push notifications and upload slots",
+                        UserDeviceCommands::revoke));
     }
 
     private List<FastTokenSlots> list(ConsoleRequest request) throws ConsoleException {
@@ -75,40 +90,39 @@ public final class UserTokenCommands {
         return accounts.tokens().list(account(request));
     }
 
+    private List<Device> devices(ConsoleRequest request) throws ConsoleException {
+        ReadBarrier.await(cluster, request);
+        return devices.list(BareJid.of(account(request)));
+    }
+
     private Confirmation revoke(ConsoleRequest request) throws ConsoleException {
         Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
         String jid = account(request);
         String client = request.argumentOrNull(1);
-        List<String> clients = accounts.tokens().list(jid).stream()
-                .map(FastTokenSlots::client)
+        List<String> clients = devices.list(BareJid.of(jid)).stream().map(Device::name)
                 .filter(name -> client == null || client.equals(name))
                 .toList();
         if (client != null && clients.isEmpty()) {
             throw new ConsoleException(
                     ErrorCategory.MISSING,
                     jid + " has no client " + CredentialNormalizer.shortened(client)
-                            + " with a token; \"xmpp user tokens " + jid + "\" lists the clients");
+                            + "; \"xmpp user devices " + jid + "\" lists the clients");
         }
-        Await.appliedEverywhere(cluster, accounts.tokens().revoke(jid, client));
-        // End the sessions of the clients whose tokens were revoked. They are found by their resource: a resource
-        // assigned by Bind 2 (XEP-0386) ends with the client's name.
-        for (Binding session : cluster.directory().bindings(jid)) {
-            if (clients.stream().anyMatch(session.resource()::endsWith)) {
-                Await.appliedEverywhere(
-                        cluster, cluster.directory().unbind(jid, session.resource(), session.session()));
-            }
-        }
-        return Confirmation.of("tokens of " + clients.size() + (clients.size() == 1 ? " client" : " clients")
-                + " revoked; a client that has stored the password can still log in with it");
+        Await.appliedEverywhere(cluster, devices.logOut(BareJid.of(jid), client == null ? null : clients));
+        return Confirmation.of(clients.size() + (clients.size() == 1 ? " client" : " clients") + " logged out; a client that has stored the password can still log in with it");
     }
 
-    private String account(ConsoleRequest request) throws ConsoleException {
-        String jid;
+    /** Returns the first argument as a normalized bare JID. */
+    static String bareJid(ConsoleRequest request) throws ConsoleException {
         try {
-            jid = CredentialNormalizer.bareJid(request.argument(0));
+            return CredentialNormalizer.bareJid(request.argument(0));
         } catch (IllegalArgumentException invalid) {
             throw new ConsoleException(String.valueOf(invalid.getMessage()));
         }
+    }
+
+    private String account(ConsoleRequest request) throws ConsoleException {
+        String jid = bareJid(request);
         if (!accounts.exists(jid)) {
             throw new ConsoleException(
                     ErrorCategory.MISSING, "there is no account " + jid + "; \"xmpp user list\" shows the accounts");

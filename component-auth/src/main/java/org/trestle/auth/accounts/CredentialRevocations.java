@@ -1,0 +1,117 @@
+package org.trestle.auth.accounts;
+
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.auth.fast.FastTokenStore;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.cluster.api.Change;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.concurrent.CompletionStage;
+import java.util.Collection;
+
+/**
+ * Decides whether a {@link LoginCredential} is still valid, and revokes credentials. A revocation is one replicated
+ * change that also deletes the affected FAST tokens. It does not need to find anything else that was derived from a
+ * login, because each holder of a credential checks it here. Reads are local and lock-free. Thread-safe.
+ */
+public final class CredentialRevocations {
+    private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "revocations";
+    private static final int MAX_ATTEMPTS = 5;
+
+    private final Tables tables;
+
+    public CredentialRevocations(Tables tables) {
+        this.tables = tables;
+    }
+
+    /**
+     * Returns the credential of a new login. The caller must afterwards confirm that the client's password or token is
+     * still current, because the credential is not affected by revocations that precede this call.
+     */
+    public LoginCredential issue(String jid, String device) {
+        return new LoginCredential(
+                Long.toHexString(ThreadLocalRandom.current().nextLong()),
+                device,
+                RevocationRecord.decode(tables.get(TABLE, jid)).generation());
+    }
+
+    /** Returns whether the credential was revoked, or its account is disabled or suspended. */
+    public boolean isRevoked(String jid, LoginCredential credential) {
+        return RevocationRecord.decode(tables.get(TABLE, jid)).covers(credential)
+                || AccountStatus.decode(tables.get(AccountStatus.TABLE, jid)).isDisabledOrSuspended();
+    }
+
+    /** Returns whether all credentials of the account were ever revoked together, as by a password change. */
+    public boolean wereAllRevoked(String jid) {
+        return RevocationRecord.decode(tables.get(TABLE, jid)).minGeneration() > 0;
+    }
+
+    /**
+     * Passes the bare JID of each account whose credentials may have been revoked to the listener, on the apply thread.
+     * The listener must not block.
+     */
+    public ListenerRegistration watch(Consumer<String> listener) {
+        List<ListenerRegistration> all = Stream.of(TABLE, AccountStatus.TABLE)
+                .map(table -> tables.watch(table, (before, after) -> {
+                    if (after != null) {
+                        listener.accept(after.key());
+                    }
+                }))
+                .toList();
+        return () -> all.forEach(ListenerRegistration::close);
+    }
+
+    /** Revokes the credentials of these devices, or of all devices if {@code devices} is null. */
+    public CompletionStage<Void> revoke(String jid, @Nullable Collection<String> devices) {
+        return revoke(jid, devices, 1);
+    }
+
+    private CompletionStage<Void> revoke(String jid, @Nullable Collection<String> devices, int attempt) {
+        Change.Builder change = Change.of();
+        if (devices == null) {
+            revokeAll(change, jid);
+        } else {
+            Row row = tables.get(TABLE, jid);
+            write(change, jid, row, RevocationRecord.decode(row).withDevices(devices));
+            devices.forEach(device -> FastTokenStore.revoke(change, jid, device));
+        }
+        return tables.commit(change.build()).thenCompose(outcome -> {
+            if (outcome.applied()) {
+                return tables.awaitAppliedEverywhere().exceptionally(lost -> null);
+            }
+            return attempt < MAX_ATTEMPTS
+                    ? revoke(jid, devices, attempt + 1)
+                    : ReplicatedAccountStore.failed(
+                            ErrorCategory.BUSY, "the logins of " + jid + " keep changing; try again");
+        });
+    }
+
+    /** Adds the revocation of all credentials and FAST tokens of an account to a change. */
+    Change.Builder revokeAll(Change.Builder change, String jid) {
+        Row row = tables.get(TABLE, jid);
+        write(change, jid, row, RevocationRecord.decode(row).withAllExcept(""));
+        return FastTokenStore.revokeAll(change, tables, jid);
+    }
+
+    /**
+     * Like {@link #revokeAll}, but keeps the login {@code requester} valid. Returns null if that login is already
+     * revoked. If it is revoked before the change is applied, the change is rejected.
+     */
+    Change.@Nullable Builder revokeOthers(Change.Builder change, String jid, LoginCredential requester) {
+        Row row = tables.get(TABLE, jid);
+        if (isRevoked(jid, requester)) {
+            return null;
+        }
+        write(change, jid, row, RevocationRecord.decode(row).withAllExcept(requester.login()));
+        return FastTokenStore.revokeAll(change, tables, jid);
+    }
+
+    private static void write(Change.Builder change, String jid, @Nullable Row before, RevocationRecord after) {
+        change.put(TABLE, jid, after.encode(), before == null ? Change.ABSENT : before.version());
+    }
+}

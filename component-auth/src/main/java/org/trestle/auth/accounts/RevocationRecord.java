@@ -1,0 +1,81 @@
+package org.trestle.auth.accounts;
+
+import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.Row;
+import org.jspecify.annotations.Nullable;
+import java.util.Map;
+import java.util.LinkedHashMap;
+import java.util.Collection;
+
+/**
+ * The revocations of one account, as one replicated row. Each revocation starts a new generation, and covers only
+ * credentials of earlier generations, so that a client can log in again afterwards.
+ *
+ * @param generation the number of revocations so far
+ * @param minGeneration credentials of a lower generation are revoked on all devices
+ * @param exemptLogin the login to which {@code minGeneration} does not apply, because it has changed the password; or empty
+ * @param devices the lowest valid generation of each device that was logged out, oldest first
+ */
+record RevocationRecord(long generation, long minGeneration, String exemptLogin, Map<String, Long> devices) {
+    /** The maximum number of devices in a row. Dropping the oldest entry revokes all credentials that are older than it. */
+    static final int MAX_DEVICES = 64;
+
+    private static final RevocationRecord NONE = new RevocationRecord(0, 0, "", Map.of());
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
+
+    boolean covers(LoginCredential credential) {
+        boolean exempt = !exemptLogin.isEmpty() && exemptLogin.equals(credential.login());
+        return (credential.generation() < minGeneration && !exempt)
+                || credential.generation() < devices.getOrDefault(credential.device(), 0L);
+    }
+
+    RevocationRecord withAllExcept(String login) {
+        return new RevocationRecord(generation + 1, generation + 1, login, Map.of());
+    }
+
+    RevocationRecord withDevices(Collection<String> loggedOut) {
+        Map<String, Long> all = new LinkedHashMap<>(devices);
+        loggedOut.forEach(all::remove);
+        loggedOut.forEach(device -> all.put(device, generation + 1));
+        long min = minGeneration;
+        while (all.size() > MAX_DEVICES) {
+            min = Math.max(min, all.remove(all.keySet().iterator().next()));
+        }
+        return new RevocationRecord(generation + 1, min, min == minGeneration ? exemptLogin : "", all);
+    }
+
+    byte[] encode() {
+        return FORMAT.write(out -> {
+            out.writeLong(generation);
+            out.writeLong(minGeneration);
+            out.writeUTF(exemptLogin);
+            out.writeByte(devices.size());
+            for (Map.Entry<String, Long> device : devices.entrySet()) {
+                out.writeUTF(device.getKey());
+                out.writeLong(device.getValue());
+            }
+        });
+    }
+
+    /** Decodes a row. An unreadable row revokes all earlier credentials, and the next revocation replaces it. */
+    static RevocationRecord decode(@Nullable Row row) {
+        if (row == null) {
+            return NONE;
+        }
+        try {
+            return FORMAT.read(row.value(), in -> {
+                long generation = in.readLong();
+                long minGeneration = in.readLong();
+                String exemptLogin = in.readUTF();
+                Map<String, Long> devices = new LinkedHashMap<>();
+                for (int count = in.readUnsignedByte(); count > 0; count--) {
+                    devices.put(in.readUTF(), in.readLong());
+                }
+                return new RevocationRecord(generation, minGeneration, exemptLogin, devices);
+            });
+        } catch (UnreadableDataException unreadable) {
+            return new RevocationRecord(row.version(), row.version(), "", Map.of());
+        }
+    }
+}
