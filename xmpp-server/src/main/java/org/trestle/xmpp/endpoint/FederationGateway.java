@@ -58,6 +58,11 @@ public interface FederationGateway {
         return false;
     }
 
+    /** Returns whether the federation rules allow stanzas between this local domain and this remote domain. */
+    default boolean allows(String local, String remote) {
+        return true;
+    }
+
     /** Queues a stanza for another server. Returns the error to bounce it with, or null if it was accepted. */
     @Nullable
     StanzaError send(Stanza stanza, @Nullable StanzaSource source, StanzaOrigin origin);

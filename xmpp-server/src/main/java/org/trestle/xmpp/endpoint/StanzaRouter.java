@@ -1,5 +1,7 @@
 package org.trestle.xmpp.endpoint;
 
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.jid.Jid;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.endpoint.order.LogAndDirectDeliveryBarrier;
 import org.trestle.xmpp.stanza.Message;
@@ -16,6 +18,16 @@ public interface StanzaRouter {
      * @param source the sender to pause if the recipient is slow; null for the server's own stanzas
      */
     void route(Stanza stanza, @Nullable StanzaSource source);
+
+    /**
+     * Routes a stanza that a service addresses to somebody because {@code originator} has asked for it. The originator's
+     * restrictions apply to it: the recipient's block list, the federation rules, and the confinement of anonymous users
+     * and guests to this server.
+     *
+     * @return the error for the originator, or null if the stanza was routed or must be dropped without a reply
+     */
+    @Nullable
+    StanzaError routeOnBehalfOf(Jid originator, Stanza stanza, @Nullable StanzaSource source);
 
     /**
      * Buffers a message while this node is out of service, and routes it when the node is back in service. Returns

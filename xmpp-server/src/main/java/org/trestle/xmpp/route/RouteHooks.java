@@ -1,5 +1,7 @@
 package org.trestle.xmpp.route;
 
+import org.trestle.xmpp.jid.Jid;
+import java.util.function.BiPredicate;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -77,6 +79,7 @@ public final class RouteHooks {
     }
 
     private @Nullable Filter filter;
+    private @Nullable BiPredicate<Jid, Jid> blockLists;
     private @Nullable Stamper stamp;
     private @Nullable CarbonBuilder carbons;
     private @Nullable MessageArchiver archiver;
@@ -92,6 +95,17 @@ public final class RouteHooks {
                     Refusal refusal = before.filter(stanza, source);
                     return refusal == null ? hook.filter(stanza, source) : refusal;
                 };
+    }
+
+    /** Sets the test of whether the account of the first address blocks the second address. */
+    public void blockLists(BiPredicate<Jid, Jid> hook) {
+        requireUnset(blockLists);
+        blockLists = hook;
+    }
+
+    boolean blocks(Jid recipient, Jid sender) {
+        BiPredicate<Jid, Jid> hook = blockLists;
+        return hook != null && hook.test(recipient, sender);
     }
 
     /**

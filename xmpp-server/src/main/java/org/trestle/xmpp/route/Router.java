@@ -66,6 +66,7 @@ public final class Router implements StanzaRouter {
     private final BareJidRouting bareJidRouting;
     private final ComponentRouter components;
     private final RouteHooks hooks;
+    private final OriginatorRestrictions restrictions;
     private final CarbonRouting carbons;
 
     private final ReturnedStanzaHandler returnedStanzas;
@@ -94,6 +95,7 @@ public final class Router implements StanzaRouter {
         this.hooks = hooks;
         this.services = services;
         domainClassifier = new DomainClassifier(domains, directory, isComponent, services.domains()::serves);
+        restrictions = new OriginatorRestrictions(domainClassifier, dependencies.priorities(), dependencies.endpoints(), hooks);
         meters = new RouteMeters(dependencies.registry());
         bounces = new StanzaBouncer(reply -> dispatch(new Envelope(reply, null, 0), null), meters);
         link = new RoutingFrameSender(dependencies.cluster().bus(), domains, meters);
@@ -199,6 +201,17 @@ public final class Router implements StanzaRouter {
         } else {
             dispatch(Envelope.of(stanza, source), null);
         }
+    }
+
+    @Override
+    public @Nullable StanzaError routeOnBehalfOf(Jid originator, Stanza stanza, @Nullable StanzaSource source) {
+        RouteHooks.Refusal refusal = restrictions.check(originator, stanza);
+        if (refusal == null) {
+            route(stanza, source);
+            return null;
+        }
+        meters.dropped(StanzaDropReason.SCREENED);
+        return refusal.error();
     }
 
     @Override

@@ -1,5 +1,7 @@
 package org.trestle.xmpp.server;
 
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.jid.Jid;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
@@ -244,6 +246,11 @@ final class RoutingAndSessionWiring {
         @Override
         public void route(Stanza stanza, @Nullable StanzaSource source) {
             router.route(stanza, source);
+        }
+
+        @Override
+        public @Nullable StanzaError routeOnBehalfOf(Jid originator, Stanza stanza, @Nullable StanzaSource source) {
+            return router.routeOnBehalfOf(originator, stanza, source);
         }
 
         @Override

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import org.trestle.xmpp.stanza.StanzaError;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,6 +76,11 @@ final class AdHocTest {
                     @Override
                     public void route(Stanza stanza, @Nullable StanzaSource source) {
                         answers.add((Iq) stanza);
+                    }
+
+                    @Override
+                    public @Nullable StanzaError routeOnBehalfOf(Jid originator, Stanza stanza, @Nullable StanzaSource source) {
+                        throw new AssertionError("ad-hoc commands forward nothing");
                     }
 
                     @Override

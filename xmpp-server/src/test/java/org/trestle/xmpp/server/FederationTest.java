@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.xmpp.server.FederatedNetwork.await;
 
+import org.trestle.auth.accounts.AnonymousUsernames;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -161,6 +162,26 @@ final class FederationTest {
 
             frank.abort();
             erin.until("from=." + room + "/frank.[^>]*type=.unavailable.");
+        }
+    }
+
+    @Test
+    void aRoomDoesNotCarryStanzasWhereTheirOriginatorCannotSend() throws Exception {
+        String room = "relay@conference.a.test";
+        String invitation = "<message to='" + room + "'><x xmlns='http://jabber.org/protocol/muc#user'><invite to='%s'><reason>%s</reason></invite></x></message>";
+        try (Wire owner = a.client(0, "host");
+                Wire visitor = a.client(0, AnonymousUsernames.next());
+                Wire remote = b.client(0, "far")) {
+            owner.send("<presence to='" + room + "/host'/>").until("<subject");
+            visitor.send("<presence to='" + room + "/visitor" + JOIN).until("<subject");
+            remote.send("<presence to='" + room + "/far" + JOIN).until("<subject");
+
+            visitor.send(invitation.formatted("far@b.test/r", "anonymous")).until("<not-allowed");
+            visitor.send(chat(room + "/far", "anonymous")).until("<not-allowed");
+            remote.send(invitation.formatted("cb1.a.test", "remote")).until("<not-allowed");
+            owner.send(invitation.formatted("far@b.test/r", "account"));
+
+            assertFalse(remote.until("^.*<reason>account").group().contains("anonymous"));
         }
     }
 

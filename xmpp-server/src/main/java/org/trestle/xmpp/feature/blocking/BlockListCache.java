@@ -90,7 +90,7 @@ final class BlockListCache implements RouteHooks.Filter {
      * Returns whether the account of {@code owner} blocks {@code other}. An account's own resources and its server are
      * never blocked.
      */
-    private boolean blocks(Jid owner, Jid other) {
+    boolean blocks(Jid owner, Jid other) {
         if (owner.local() == null) {
             return false;
         }

@@ -34,6 +34,7 @@ public final class BlockingFeature implements Feature {
         BlockListNotifier pushes = new BlockListNotifier(context);
         context.untilClosed(lists.watch(pushes));
         context.route().filter(lists);
+        context.route().blockLists(lists::blocks);
         BlockListWriter writer = new BlockListWriter(context.services());
         context.disco(NAMESPACE, IqHandlerScope.SERVER);
         context.iq(Iq.Type.GET, "blocklist", NAMESPACE, IqHandlerScope.ACCOUNT, request -> {

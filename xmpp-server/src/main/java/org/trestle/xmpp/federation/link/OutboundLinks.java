@@ -184,6 +184,11 @@ public final class OutboundLinks implements FederationGateway {
         return !federation.connections().isLocalDomain().test(domain);
     }
 
+    @Override
+    public boolean allows(String local, String remote) {
+        return isAllowed(new DomainPair(local, remote));
+    }
+
     private boolean isAllowed(DomainPair pair) {
         return federation.policy().allows(pair.remote())
                 && federation.connections().isFederated().test(pair.local());

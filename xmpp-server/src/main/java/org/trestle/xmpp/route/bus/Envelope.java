@@ -81,9 +81,10 @@ public record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, S
     /**
      * Returns the stanza with {@code from} set to the full JID of the sending session, if there is one. Some stanzas,
      * such as subscription requests, are routed with the bare JID as their sender, but an error reply must reach the
-     * session that sent them.
+     * session that sent them. A stanza that a service has forwarded under another address is unchanged. Its error must
+     * return through that service, because it would otherwise show the recipient's real address to the session.
      */
     public Stanza asSent() {
-        return source instanceof ClientSession session ? stanza.withFrom(session.address()) : stanza;
+        return source instanceof ClientSession session && session.address().bareJid().equals(stanza.from()) ? stanza.withFrom(session.address()) : stanza;
     }
 }

@@ -1,5 +1,9 @@
 package org.trestle.xmpp.feature.muc.protocol;
 
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.Stanza;
+import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -70,11 +74,24 @@ final class InviteAndAffiliationMessages {
     }
 
     /**
+     * Sends the messages that the room has generated for a request. Returns the first error for the requester, or null if
+     * there is none.
+     */
+    static @Nullable StanzaError send(StanzaRouter router, Stanza request, Endpoint sender, List<Message> messages) {
+        StanzaError first = null;
+        for (Message message : messages) {
+            StanzaError error = router.routeOnBehalfOf(RoomStanzaDispatcher.from(request), onBehalfOf(sender, message), null);
+            first = first == null ? error : first;
+        }
+        return first;
+    }
+
+    /**
      * Prepares a message that the room sends on behalf of {@code sender}. If the sender is an anonymous user or a
      * guest, a {@code no-store} hint (XEP-0334) is added, so that the message cannot use up the recipient's quota for
      * offline messages.
      */
-    static Message onBehalfOf(Endpoint sender, Message message) {
+    private static Message onBehalfOf(Endpoint sender, Message message) {
         if (sender.priority() != Priority.ANONYMOUS) {
             return message;
         }

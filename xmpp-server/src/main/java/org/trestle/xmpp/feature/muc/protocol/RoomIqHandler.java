@@ -144,7 +144,8 @@ final class RoomIqHandler {
                     return decision.decide(outgoing);
                 },
                 () -> {
-                    outgoing.forEach(each -> router.route(InviteAndAffiliationMessages.onBehalfOf(sender, each), null));
+                    // The change has taken effect, even if some users may not be notified of it.
+                    InviteAndAffiliationMessages.send(router, iq, sender, outgoing);
                     reply(iq, sender);
                 });
     }
@@ -190,12 +191,29 @@ final class RoomIqHandler {
         if (OccupantVCardPepForwarder.isForAccount(iq) && receiver.jid().local() != null) {
             // Pass no source to the router. The account's reply is then routed back through the room, instead of being
             // delivered directly to the requester.
-            router.route(OccupantVCardPepForwarder.request(iq, live, own, receiver), null);
+            RoomException.ifPresent(router.routeOnBehalfOf(own.jid(), OccupantVCardPepForwarder.request(iq, live, own, receiver), null));
             return;
         }
         Iq passed = withoutReporter(iq).withFrom(live.occupantJid(own.nick())).withTo(receiver.jid());
-        router.route(
-                iq.isRequest() ? marked(passed, own) : toRequester(passed, live.sessions(receiver.nick())), sender);
+        if (iq.isRequest()) {
+            RoomException.ifPresent(router.routeOnBehalfOf(own.jid(), marked(passed, own), sender));
+        } else {
+            router.route(toRequester(passed, live.sessions(receiver.nick())), sender);
+        }
+    }
+
+    /** Delivers the server's error for a forwarded request to the requester, in the name of the queried occupant. */
+    void forwardBounce(Iq error, FullJid to) {
+        LiveRoom live = store.at(to.bareJid());
+        Occupant requester = live.byNickname(to.resource());
+        Occupant queried = live.occupants().stream()
+                .filter(each -> each.jid().equals(error.from()))
+                .findFirst()
+                .orElse(null);
+        if (requester != null && queried != null) {
+            Iq passed = conditionOnly(error).withFrom(live.occupantJid(queried.nick())).withTo(requester.jid());
+            router.route(toRequester(passed, live.sessions(requester.nick())), null);
+        }
     }
 
     /**
@@ -203,7 +221,7 @@ final class RoomIqHandler {
      * occupant who sent the request.
      */
     void forwardAccountReply(Iq iq, FullJid to) {
-        Iq reply = OccupantVCardPepForwarder.reply(withoutReporter(iq), store.at(to.bareJid()), to.resource());
+        Iq reply = OccupantVCardPepForwarder.reply(conditionOnly(iq), store.at(to.bareJid()), to.resource());
         if (reply != null) {
             router.route(reply, null);
         }
@@ -215,7 +233,13 @@ final class RoomIqHandler {
      */
     private static Iq withoutReporter(Iq iq) {
         Element error = iq.isError() ? iq.child("error", Namespaces.CLIENT) : null;
-        if (error == null || error.attribute("by") == null) {
+        return error == null || error.attribute("by") == null ? iq : conditionOnly(iq);
+    }
+
+    /** Reduces an error to its type and condition, because its text may name the occupant's account or server. */
+    private static Iq conditionOnly(Iq iq) {
+        Element error = iq.isError() ? iq.child("error", Namespaces.CLIENT) : null;
+        if (error == null) {
             return iq;
         }
         Element.Builder bare = Element.of("error", Namespaces.CLIENT).attribute("type", error.attribute("type"));

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature.muc.protocol;
 
+import org.trestle.xmpp.stanza.StanzaError;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -101,9 +102,12 @@ public final class RoomStanzaDispatcher {
             return;
         }
         if (!(source instanceof Endpoint sender)) {
-            // Ignore a stanza that did not come from a client or component connection. Such a stanza is a bounce that
-            // this server generated for an unreachable occupant. No action is needed, because the occupant is removed
-            // when its session ends.
+            // A stanza that did not come from a connection is a bounce that this server has generated. An IQ request
+            // must be answered, so its error is passed on. Other bounces need no action, because an unreachable
+            // occupant is removed when its session ends.
+            if (stanza instanceof Iq iq && iq.isError() && to instanceof FullJid occupant) {
+                queries.forwardBounce(iq, occupant);
+            }
             return;
         }
         try {
@@ -313,7 +317,11 @@ public final class RoomStanzaDispatcher {
                             "a message to all occupants must have the type groupchat");
                     return messageHandler.invite(live, message, x, sender.id(), outgoing);
                 },
-                () -> outgoing.forEach(
-                        each -> router.route(InviteAndAffiliationMessages.onBehalfOf(sender, each), null)));
+                () -> {
+                    StanzaError refusal = InviteAndAffiliationMessages.send(router, message, sender, outgoing);
+                    if (refusal != null) {
+                        committer.refuse(message, sender, new RoomException(refusal));
+                    }
+                });
     }
 }

@@ -13,6 +13,7 @@ import org.trestle.xmpp.xml.Element;
  * @param brief {@code content} without the item payloads
  * @param recipient the only recipient, or null to notify all subscribers
  * @param delayedMillis the time of publication if the event carries a previously published item, and otherwise 0
+ * @param publisher the publisher of the item that the event carries, or null if it carries none
  */
 public record PubSubEvent(
         Jid service,
@@ -20,11 +21,11 @@ public record PubSubEvent(
         Element content,
         Element brief,
         @Nullable Jid recipient,
-        long delayedMillis) {
+        long delayedMillis, @Nullable Jid publisher) {
 
     /** Creates an event that is sent to all subscribers of the node and contains no item payloads. */
     public static PubSubEvent of(Jid service, PubSubNode node, Element content) {
-        return new PubSubEvent(service, node, content, content, null, 0);
+        return new PubSubEvent(service, node, content, content, null, 0, null);
     }
 
     /**
@@ -45,18 +46,16 @@ public record PubSubEvent(
                         .build(),
                 content("items", node)
                         .child(item.element(PubSubNamespaces.EVENT, node, false))
-                        .build(),
-                null,
-                0);
+                        .build(), null, 0, item.publisher());
     }
 
     /** Creates the event that sends the last published item to a new subscriber or resource (XEP-0060 6.1.7). */
     public static PubSubEvent lastItem(Jid service, PubSubNode node, PublishedItem item, Jid recipient) {
         PubSubEvent event = published(service, node, item);
-        return new PubSubEvent(service, node, event.content, event.brief, recipient, item.publishedMillis());
+        return new PubSubEvent(service, node, event.content, event.brief, recipient, item.publishedMillis(), item.publisher());
     }
 
     public PubSubEvent onlyTo(Jid only) {
-        return new PubSubEvent(service, node, content, brief, only, delayedMillis);
+        return new PubSubEvent(service, node, content, brief, only, delayedMillis, publisher);
     }
 }

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature.pubsub.notify;
 
+import java.util.Objects;
 import io.micrometer.core.instrument.Counter;
 import java.time.Instant;
 import java.util.IdentityHashMap;
@@ -45,16 +46,20 @@ public final class EventNotifier {
         this.sent = context.services().registry().counter("xmpp.pubsub.notifications");
     }
 
-    /** Sends the events that one committed transaction on the account's data has produced. */
-    public void send(BareJid account, List<PubSubEvent> events) {
+    /**
+     * Sends the events that one committed transaction on the account's data has produced. An item is sent on behalf of its
+     * publisher, and any other event on behalf of {@code requester}.
+     */
+    public void send(BareJid account, Jid requester, List<PubSubEvent> events) {
         LazyPresenceSubscriptions roster = new LazyPresenceSubscriptions(context, account);
         IdentityHashMap<PubSubNode, Set<Jid>> audiences = new IdentityHashMap<>();
         for (PubSubEvent event : events) {
             Jid only = event.recipient();
+            Jid originator = Objects.requireNonNullElse(event.publisher(), requester);
             if (only != null) {
-                send(event, Set.of(only));
+                send(event, originator, Set.of(only));
             } else if (event.node().config().isOn(PubSubOption.DELIVER_NOTIFICATIONS)) {
-                send(event, audiences.computeIfAbsent(event.node(), node -> recipients(event.service(), node, roster)));
+                send(event, originator, audiences.computeIfAbsent(event.node(), node -> recipients(event.service(), node, roster)));
             }
         }
     }
@@ -101,7 +106,7 @@ public final class EventNotifier {
         return resources;
     }
 
-    private void send(PubSubEvent event, Set<Jid> recipients) {
+    private void send(PubSubEvent event, Jid originator, Set<Jid> recipients) {
         if (recipients.isEmpty()) {
             return;
         }
@@ -118,7 +123,7 @@ public final class EventNotifier {
                 Long.toHexString(ThreadLocalRandom.current().nextLong()),
                 null,
                 payload);
-        recipients.forEach(recipient -> context.router().route(message.withTo(recipient), null));
+        recipients.forEach(recipient -> context.router().routeOnBehalfOf(originator, message.withTo(recipient), null));
         sent.increment(recipients.size());
     }
 

@@ -82,7 +82,7 @@ final class LastItemSender {
     CompletionStage<Void> send(BareJid account, Jid recipient, NotificationInterests interests, Executor loop) {
         StoreRequester requester = StoreRequester.of(context.services().principalOf(recipient));
         return store.run(requester, account, null, loop, transaction -> lastItems(transaction, recipient, interests))
-                .thenAccept(committed -> notifier.send(account, committed.result()));
+                .thenAccept(committed -> notifier.send(account, account, committed.result()));
     }
 
     private List<PubSubEvent> lastItems(

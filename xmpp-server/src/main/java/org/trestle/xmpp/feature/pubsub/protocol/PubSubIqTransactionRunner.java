@@ -123,7 +123,7 @@ public final class PubSubIqTransactionRunner {
                         return result;
                     })
                     .thenApply(committed -> {
-                        notifier.send(account, committed.events());
+                        notifier.send(account, sender(request), committed.events());
                         return committed.result();
                     });
         };
