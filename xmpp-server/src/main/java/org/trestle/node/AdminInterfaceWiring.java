@@ -11,6 +11,7 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.cluster.time.Timers;
+import org.trestle.net.http.HttpRoute;
 import org.trestle.node.acme.HttpChallengeRoute;
 import org.trestle.node.backup.BackupCommands;
 import org.trestle.node.backup.BackupCreator;
@@ -75,6 +76,8 @@ final class AdminInterfaceWiring {
 
     final CommandDispatcher commands;
 
+    final List<HttpRoute> routes;
+
     private final NodeOptions options;
     private final NodeConfig config;
     private final NodeRuntime runtime;
@@ -114,6 +117,7 @@ final class AdminInterfaceWiring {
         new NodePublicHostnameStore(cluster).publish(config.node().publicName(), timers);
         WebService.Dependencies webDependencies = webDependencies();
         WebService web = new WebService(webDependencies);
+        this.routes = web.server().routes();
         monitoring.reachability.observe(web.server());
         // Add the remote administration interfaces last, so that they start after the subsystems whose commands they
         // expose.

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.net.http.HttpRoute;
 import org.trestle.node.cluster.ReadinessMonitor;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.CommandDispatcher;
@@ -22,6 +23,7 @@ final class Node implements AutoCloseable {
     private final NodeConfig config;
 
     private CommandDispatcher commands = new CommandDispatcher(List.of());
+    private List<HttpRoute> routes = List.of();
     private volatile Runnable renewal = () -> {};
 
     private Node(NodeOptions options) {
@@ -49,6 +51,11 @@ final class Node implements AutoCloseable {
         return commands;
     }
 
+    /** Returns the routes of this node's HTTPS server. */
+    List<HttpRoute> routes() {
+        return routes;
+    }
+
     /** Reloads the certificates, in case they have been renewed. Thread-safe. */
     void renew() {
         renewal.run();
@@ -61,6 +68,7 @@ final class Node implements AutoCloseable {
         NodeMonitoring monitoring = new NodeMonitoring(options, runtime, access, services, started);
         AdminInterfaceWiring administration = new AdminInterfaceWiring(options, runtime, access, services, monitoring);
         commands = administration.commands;
+        routes = administration.routes;
         administration.subsystems.forEach(each -> started.add(each.name(), each));
         ReadinessMonitor readiness = new ReadinessMonitor(
                 config,

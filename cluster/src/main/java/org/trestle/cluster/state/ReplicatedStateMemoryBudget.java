@@ -82,7 +82,8 @@ final class ReplicatedStateMemoryBudget {
     }
 
     boolean isAlwaysAdmitted(String table) {
-        return (level5 && StateQuotaCategory.isAlwaysAdmitted(table)) || (level6 && table.equals(StateQuotaCategory.REVOCATIONS));
+        return (level5 && StateQuotaCategory.isAlwaysAdmitted(table))
+                || (level6 && table.equals(StateQuotaCategory.REVOCATIONS));
     }
 
     /** Sets the limit to the smallest limit of {@code members}, or to 0 if one of them has not recorded its limit. */

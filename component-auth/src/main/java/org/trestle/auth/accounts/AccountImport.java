@@ -1,9 +1,9 @@
 package org.trestle.auth.accounts;
 
-import java.util.Set;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -107,7 +107,8 @@ final class AccountImport {
                         .subList(
                                 start,
                                 Math.min(start + BATCH_SIZE, file.entries().size())),
-                new ConcurrentHashMap<>(), ConcurrentHashMap.newKeySet());
+                new ConcurrentHashMap<>(),
+                ConcurrentHashMap.newKeySet());
         return CompletableFuture.allOf(batch.entries().stream()
                         .map(account -> CompletableFuture.runAsync(() -> derive(account, batch), workers))
                         .toArray(CompletableFuture[]::new))

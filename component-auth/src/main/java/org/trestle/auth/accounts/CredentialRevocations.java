@@ -1,18 +1,18 @@
 package org.trestle.auth.accounts;
 
-import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.auth.fast.FastTokenStore;
-import org.trestle.auth.ErrorCategory;
-import org.trestle.cluster.api.Change;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import java.util.List;
-import java.util.function.Consumer;
-import java.util.concurrent.CompletionStage;
-import java.util.Collection;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.auth.fast.FastTokenStore;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
 
 /**
  * Decides whether a {@link LoginCredential} is still valid, and revokes credentials. A revocation is one replicated
@@ -46,9 +46,9 @@ public final class CredentialRevocations {
                 || AccountStatus.decode(tables.get(AccountStatus.TABLE, jid)).isDisabledOrSuspended();
     }
 
-    /** Returns whether all credentials of the account were ever revoked together, as by a password change. */
-    public boolean wereAllRevoked(String jid) {
-        return RevocationRecord.decode(tables.get(TABLE, jid)).minGeneration() > 0;
+    /** Returns a number that grows whenever all credentials of the account are revoked together. It starts at 0. */
+    public long minGeneration(String jid) {
+        return RevocationRecord.decode(tables.get(TABLE, jid)).minGeneration();
     }
 
     /**

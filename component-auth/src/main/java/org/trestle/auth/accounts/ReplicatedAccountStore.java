@@ -1,6 +1,5 @@
 package org.trestle.auth.accounts;
 
-import java.util.function.Function;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -10,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -189,13 +189,12 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
                         "the LDAP directory manages the password of " + row.key() + "; change it there");
             }
             boolean admin = AccountRow.decode(row).admin();
-            return keys(derivation, password)
-                    .thenCompose(keys -> {
-                        Change.Builder change = revocation.apply(row.key());
-                        return change == null
-                                ? failed("this device has been logged out; log in again")
-                                : replace(row, new AccountRow(admin, keys), external.unlink(change, row.key()));
-                    });
+            return keys(derivation, password).thenCompose(keys -> {
+                Change.Builder change = revocation.apply(row.key());
+                return change == null
+                        ? failed("this device has been logged out; log in again")
+                        : replace(row, new AccountRow(admin, keys), external.unlink(change, row.key()));
+            });
         });
     }
 

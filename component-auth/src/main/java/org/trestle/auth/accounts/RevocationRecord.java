@@ -1,12 +1,13 @@
 package org.trestle.auth.accounts;
 
-import org.trestle.cluster.api.VersionedEncoding;
-import org.trestle.cluster.api.UnreadableDataException;
-import org.trestle.cluster.api.Row;
-import org.jspecify.annotations.Nullable;
-import java.util.Map;
-import java.util.LinkedHashMap;
 import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The revocations of one account, as one replicated row. Each revocation starts a new generation, and covers only
@@ -40,7 +41,9 @@ record RevocationRecord(long generation, long minGeneration, String exemptLogin,
         loggedOut.forEach(device -> all.put(device, generation + 1));
         long min = minGeneration;
         while (all.size() > MAX_DEVICES) {
-            min = Math.max(min, all.remove(all.keySet().iterator().next()));
+            min = Math.max(
+                    min,
+                    Objects.requireNonNull(all.remove(all.keySet().iterator().next())));
         }
         return new RevocationRecord(generation + 1, min, min == minGeneration ? exemptLogin : "", all);
     }

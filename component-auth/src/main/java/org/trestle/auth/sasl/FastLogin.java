@@ -143,8 +143,7 @@ public final class FastLogin {
      */
     public CompletionStage<Optional<FastToken>> finish(SaslStep.Success success) {
         String jid = success.username() + "@" + offer.domain();
-        FastTokenSlots before =
-                verified != null ? verified : store.read(jid, device(jid));
+        FastTokenSlots before = verified != null ? verified : store.read(jid, device(jid));
         boolean invalidate = used != null && parameters.invalidate();
         HashedTokenMechanism mechanism = offered(parameters.requestedMechanism());
         if (mechanism == null && used != null && !invalidate && store.isDueForRotation(used)) {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.HandlerPolicy;
 
 /**
  * Makes a route available to scripts from the listed origins and from the server's own origin (CORS). A request without
@@ -23,6 +24,11 @@ public record CorsRoute(HttpRoute route, List<String> origins) implements HttpRo
     public CorsRoute {
         origins =
                 origins.stream().map(origin -> origin.toLowerCase(Locale.ROOT)).toList();
+    }
+
+    @Override
+    public HandlerPolicy policy() {
+        return route.policy();
     }
 
     @Override

@@ -6,12 +6,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.HandlerPolicy;
 
 /** Handles the requests for a set of paths. It is called on the connection's event loop and must not block. */
 public interface HttpRoute {
 
     /** Whether this route handles the path. The first matching route receives the request. */
     boolean serves(String path);
+
+    /** Declares who may use this route and what a request costs. The route itself must enforce the access rule. */
+    HandlerPolicy policy();
 
     /** Whether any client may use this route without TLS. Otherwise, plaintext requests are redirected to HTTPS. */
     default boolean isPlain() {

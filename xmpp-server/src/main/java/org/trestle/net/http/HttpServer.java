@@ -18,6 +18,9 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.EnumMetricCounters;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
@@ -30,6 +33,11 @@ public final class HttpServer implements SharedPortProtocol {
     public static final String ALPN = "http/1.1";
 
     private static final HttpRoute NOT_FOUND_ROUTE = new HttpRoute() {
+        @Override
+        public HandlerPolicy policy() {
+            return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+        }
+
         @Override
         public boolean serves(String path) {
             return true;
@@ -79,6 +87,11 @@ public final class HttpServer implements SharedPortProtocol {
         this.bodyBudget = new BodyMemoryBudget(settings.limits().contents());
         this.admission = new ListenerConnectionLimiter(
                 settings.limits().connections(), settings.limits().unauthenticatedPerAddress(), arrivals);
+    }
+
+    /** Returns the routes, in the order in which they are matched. */
+    public List<HttpRoute> routes() {
+        return settings.routes();
     }
 
     @Override

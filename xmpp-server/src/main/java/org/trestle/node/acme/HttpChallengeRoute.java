@@ -2,6 +2,9 @@ package org.trestle.node.acme;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -14,6 +17,11 @@ public final class HttpChallengeRoute implements HttpRoute {
 
     public HttpChallengeRoute(AcmeChallengeStore challenges) {
         this.challenges = challenges;
+    }
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
     }
 
     @Override

@@ -1,16 +1,11 @@
 package org.trestle.node.users;
 
-import org.trestle.xmpp.feature.push.PushFeature;
-import org.trestle.xmpp.feature.devices.Device;
-import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.feature.devices.AccountDevices;
 import java.util.List;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.fast.FastToken;
 import org.trestle.auth.fast.FastTokenSlots;
 import org.trestle.auth.prep.CredentialNormalizer;
-import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
@@ -21,6 +16,10 @@ import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.feature.devices.AccountDevices;
+import org.trestle.xmpp.feature.devices.Device;
+import org.trestle.xmpp.feature.push.PushFeature;
+import org.trestle.xmpp.jid.BareJid;
 
 /** The commands that list a user's devices and FAST tokens (XEP-0484), and that log devices out. */
 public final class UserDeviceCommands {
@@ -70,9 +69,13 @@ public final class UserDeviceCommands {
 
     public static List<CommandDefinition<UserDeviceCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.readOnly("xmpp user devices", "<jid>", "lists the devices of a user that have a session, a FAST token or push notifications",
- OutputFields.blocks("devices", DEVICE, "no device of this user is logged in"), UserDeviceCommands::devices),
- CommandDefinition.readOnly(
+                CommandDefinition.readOnly(
+                        "xmpp user devices",
+                        "<jid>",
+                        "lists the devices of a user that have a session, a FAST token or push notifications",
+                        OutputFields.blocks("devices", DEVICE, "no device of this user is logged in"),
+                        UserDeviceCommands::devices),
+                CommandDefinition.readOnly(
                         "xmpp user tokens",
                         "<jid>",
                         "lists the clients of a user that can log in with a FAST token",
@@ -99,17 +102,19 @@ public final class UserDeviceCommands {
         Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
         String jid = account(request);
         String client = request.argumentOrNull(1);
-        List<String> clients = devices.list(BareJid.of(jid)).stream().map(Device::name)
+        List<String> clients = devices.list(BareJid.of(jid)).stream()
+                .map(Device::name)
                 .filter(name -> client == null || client.equals(name))
                 .toList();
         if (client != null && clients.isEmpty()) {
             throw new ConsoleException(
                     ErrorCategory.MISSING,
-                    jid + " has no client " + CredentialNormalizer.shortened(client)
-                            + "; \"xmpp user devices " + jid + "\" lists the clients");
+                    jid + " has no client " + CredentialNormalizer.shortened(client) + "; \"xmpp user devices " + jid
+                            + "\" lists the clients");
         }
         Await.appliedEverywhere(cluster, devices.logOut(BareJid.of(jid), client == null ? null : clients));
-        return Confirmation.of(clients.size() + (clients.size() == 1 ? " client" : " clients") + " logged out; a client that has stored the password can still log in with it");
+        return Confirmation.of(clients.size() + (clients.size() == 1 ? " client" : " clients")
+                + " logged out; a client that has stored the password can still log in with it");
     }
 
     /** Returns the first argument as a normalized bare JID. */

@@ -4,6 +4,9 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -18,6 +21,11 @@ import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
  */
 public record BoshRoute(Supplier<@Nullable WebSocketBoshAcceptor> streams, int unauthenticated, int stanza)
         implements HttpRoute {
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.EVERYONE.costing(RequestCost.CONNECTION);
+    }
 
     @Override
     public boolean serves(String path) {

@@ -4,6 +4,9 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.net.URI;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -17,6 +20,11 @@ import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
  * requested.
  */
 final class HostMetaRoute implements HttpRoute {
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+    }
 
     @Override
     public boolean serves(String path) {

@@ -1,6 +1,9 @@
 package org.trestle.node.web;
 
 import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -12,6 +15,11 @@ import org.trestle.net.http.HttpRouteResponse;
  */
 record HttpsRedirectRoute(int port) implements HttpRoute {
     private static final int DEFAULT_HTTPS_PORT = 443;
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+    }
 
     @Override
     public boolean serves(String path) {

@@ -5,6 +5,9 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.net.InetAddress;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -27,6 +30,11 @@ final class MetricsRoute implements HttpRoute {
         this.scraper = scraper;
         this.monitors = monitors;
         this.administrators = administrators;
+    }
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.OPERATORS.costing(RequestCost.KEY_DERIVATION);
     }
 
     @Override

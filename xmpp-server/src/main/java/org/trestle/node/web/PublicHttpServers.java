@@ -7,6 +7,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.SniKeyManager;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpRequest;
@@ -62,6 +65,11 @@ public final class PublicHttpServers {
         private static final List<String> DIRECTORIES = List.of("/join/", "/guest/", "/spaces/", "/shared/");
 
         @Override
+        public HandlerPolicy policy() {
+            return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+        }
+
+        @Override
         public boolean serves(String path) {
             return (PAGES.contains(path) || DIRECTORIES.stream().anyMatch(path::startsWith)) && pages.serves(path);
         }
@@ -74,6 +82,11 @@ public final class PublicHttpServers {
 
     /** Redirects to the HTTPS port of the edge through which the request has arrived. */
     private record EdgeRedirectRoute(ToIntFunction<@Nullable String> httpsPort) implements HttpRoute {
+        @Override
+        public HandlerPolicy policy() {
+            return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+        }
+
         @Override
         public boolean serves(String path) {
             return true;

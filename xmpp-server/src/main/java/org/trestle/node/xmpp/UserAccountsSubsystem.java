@@ -12,8 +12,8 @@ import org.trestle.node.console.DataLossGuard;
 import org.trestle.node.console.Subsystem;
 import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.users.UserAccessCommands;
-import org.trestle.node.users.UserSearchCommands;
 import org.trestle.node.users.UserDeviceCommands;
+import org.trestle.node.users.UserSearchCommands;
 
 /** Groups the commands for accounts, contacts, administrators, anonymous login, registration and rooms. */
 public final class UserAccountsSubsystem implements Subsystem {

@@ -57,7 +57,8 @@ public final class UserCommands {
                         UserCommands::add),
                 CommandDefinition.change(
                         "xmpp user passwd",
-                        "<jid> [--password-file FILE] [--keep-sessions]", "changes a user's password, and logs out the user's devices unless --keep-sessions is given",
+                        "<jid> [--password-file FILE] [--keep-sessions]",
+                        "changes a user's password, and logs out the user's devices unless --keep-sessions is given",
                         UserCommands::passwd),
                 CommandDefinition.change(
                         "xmpp user del", "<jid>", "removes a user and ends the user's sessions", UserCommands::del),
@@ -105,7 +106,11 @@ public final class UserCommands {
     private Confirmation passwd(ConsoleRequest request) throws ConsoleException, IOException {
         bareJid(request.argument(0));
         String password = request.secret(PASSWORD_FILE, "password", true);
-        Await.appliedEverywhere(cluster, request.has("--keep-sessions") ? accounts.passwdKeepingSessions(request.argument(0), password) : accounts.passwd(request.argument(0), password));
+        Await.appliedEverywhere(
+                cluster,
+                request.has("--keep-sessions")
+                        ? accounts.passwdKeepingSessions(request.argument(0), password)
+                        : accounts.passwd(request.argument(0), password));
         return Confirmation.of("password of user " + request.argument(0) + " changed");
     }
 

@@ -1,11 +1,11 @@
 package org.trestle.xmpp.endpoint;
 
-import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.jid.Jid;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.endpoint.order.LogAndDirectDeliveryBarrier;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
 
 /** The interface through which endpoints route stanzas. The route package implements it. */
 public interface StanzaRouter {

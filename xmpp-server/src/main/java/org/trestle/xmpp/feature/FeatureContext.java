@@ -7,6 +7,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.budget.HandlerPolicy;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
@@ -25,11 +26,11 @@ import org.trestle.xmpp.xml.Element;
 public interface FeatureContext {
 
     /**
-     * Registers the handler for IQ requests with this child element.
+     * Registers the handler for IQ requests with this child element. Senders that the policy does not admit are refused.
      *
      * @throws IllegalStateException if another feature has already registered one
      */
-    void iq(Iq.Type type, String name, String namespace, IqHandlerScope scope, IqHandler handler);
+    void iq(Iq.Type type, String name, String namespace, IqHandlerScope scope, HandlerPolicy policy, IqHandler handler);
 
     /** Announces a namespace in the service discovery information of the server or of accounts (XEP-0030). */
     void disco(String namespace, IqHandlerScope scope);
@@ -59,7 +60,7 @@ public interface FeatureContext {
     void advertise(Stage stage, Supplier<@Nullable Element> feature);
 
     /** Registers the handler for IQ requests with this child element from clients that have not authenticated. */
-    void preAuthIq(String name, String namespace, PreAuthIqHandler handler);
+    void preAuthIq(String name, String namespace, HandlerPolicy policy, PreAuthIqHandler handler);
 
     /** The stage of a stream at which a stream feature is offered. */
     enum Stage {
@@ -161,9 +162,11 @@ public interface FeatureContext {
 
     /**
      * Registers a service that handles its own domains. If several services claim a domain, the first one installed
-     * gets it.
+     * gets it. Senders that the policy does not admit are refused.
+     *
+     * @param name the usual first label of its domains
      */
-    void serve(ServiceDomainStanzaHandler service);
+    void serve(String name, HandlerPolicy policy, ServiceDomainStanzaHandler service);
 
     /** Registers a handler for messages that no resource can receive. Handlers are tried in installation order. */
     void undeliverable(UndeliverableMessageHandler handler);

@@ -14,6 +14,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.budget.HandlerPolicy;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
@@ -31,6 +32,7 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.xml.Element;
 
 /**
@@ -47,6 +49,8 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     private final Supplier<List<String>> components;
     private final Product product;
     private final IqDispatcher requests;
+    private final AccessGuard guard;
+    private final List<DeclaredHandler> declared = new ArrayList<>();
     private @Nullable PresenceRules rules;
     private InboundPresenceHandler inbound = (presence, account, sender) -> false;
     private final List<Consumer<ClientSession>> available = new ArrayList<>();
@@ -79,6 +83,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
         this.components = components;
         this.product = product;
         this.requests = new IqDispatcher(router);
+        this.guard = new AccessGuard(featureServices.priorities());
         for (Feature feature : features) {
             feature.install(this);
         }
@@ -138,8 +143,27 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     }
 
     @Override
-    public void iq(Iq.Type type, String name, String namespace, IqHandlerScope scope, IqHandler handler) {
-        requests.add(type, name, namespace, scope, handler);
+    public void iq(
+            Iq.Type type,
+            String name,
+            String namespace,
+            IqHandlerScope scope,
+            HandlerPolicy policy,
+            IqHandler handler) {
+        declared.add(new DeclaredHandler.Request(type, name, namespace, scope, policy));
+        requests.add(type, name, namespace, scope, request -> {
+            StanzaError refusal = guard.refusal(policy.access(), request.iq());
+            if (refusal == null) {
+                handler.handle(request);
+            } else {
+                request.refuse(refusal);
+            }
+        });
+    }
+
+    /** Returns all registered stanza handlers with their policies. */
+    public List<DeclaredHandler> declaredHandlers() {
+        return List.copyOf(declared);
     }
 
     @Override
@@ -198,7 +222,8 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     }
 
     @Override
-    public void preAuthIq(String name, String namespace, PreAuthIqHandler handler) {
+    public void preAuthIq(String name, String namespace, HandlerPolicy policy, PreAuthIqHandler handler) {
+        declared.add(new DeclaredHandler.PreAuthRequest(name, namespace, policy));
         offers.preAuthIq(name, namespace, handler);
     }
 
@@ -334,8 +359,9 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     }
 
     @Override
-    public void serve(ServiceDomainStanzaHandler other) {
-        services.add(other);
+    public void serve(String name, HandlerPolicy policy, ServiceDomainStanzaHandler service) {
+        declared.add(new DeclaredHandler.Service(name, policy));
+        services.add(new GuardedService(service, policy.access(), guard, router));
     }
 
     @Override

@@ -1,10 +1,9 @@
 package org.trestle.xmpp.feature;
 
-import org.trestle.auth.accounts.LoginCredential;
-import org.trestle.xmpp.session.ClientSession;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
@@ -19,6 +18,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.session.ClientSession;
 
 /**
  * The parts of this node that features depend on.
@@ -64,7 +64,9 @@ public record FeatureServices(
      */
     public @Nullable LoginCredential credentialOf(IqRequest request) {
         Jid from = request.iq().from();
-        return from != null && localSession(from) instanceof ClientSession session && session.loop().inEventLoop()
+        return from != null
+                        && localSession(from) instanceof ClientSession session
+                        && session.loop().inEventLoop()
                 ? session.credential()
                 : null;
     }

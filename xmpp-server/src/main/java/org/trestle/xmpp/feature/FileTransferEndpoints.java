@@ -1,8 +1,8 @@
 package org.trestle.xmpp.feature;
 
-import org.trestle.auth.accounts.LoginCredential;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 
@@ -25,7 +25,8 @@ public interface FileTransferEndpoints {
         long maxFileBytes();
 
         /** Reserves space for a file that is no larger than {@link #maxFileBytes}. The slot ends with the credential. */
-        CompletionStage<Slot> reserve(BareJid account, LoginCredential credential, String filename, long size, @Nullable String contentType);
+        CompletionStage<Slot> reserve(
+                BareJid account, LoginCredential credential, String filename, long size, @Nullable String contentType);
     }
 
     /** The SOCKS5 proxy. */

@@ -6,6 +6,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
@@ -59,7 +61,7 @@ public final class SubdomainService implements ServiceDomainStanzaHandler {
             Supplier<@Nullable DiscoInfo> description,
             BiConsumer<IqRequest, BareJid> handler) {
         SubdomainService service = new SubdomainService(context, label, namespace, description, handler);
-        context.serve(service);
+        context.serve(label, AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE), service);
         context.discovery().items(service::items);
     }
 

@@ -1,16 +1,16 @@
 package org.trestle.xmpp.route;
 
-import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.route.delivery.StanzaBouncer;
-import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.cluster.budget.Priority;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.policy.JidPriorityClassifier;
-import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.stanza.Iq;
-import org.trestle.xmpp.endpoint.FederationGateway;
-import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.FederationGateway;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.delivery.StanzaBouncer;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
 
 /**
  * Decides whether a service may send a stanza on a user's behalf. Such a stanza bears the service's address, so the
@@ -30,7 +30,8 @@ final class OriginatorRestrictions {
     private final Endpoints endpoints;
     private final RouteHooks hooks;
 
-    OriginatorRestrictions(DomainClassifier domains, JidPriorityClassifier priorities, Endpoints endpoints, RouteHooks hooks) {
+    OriginatorRestrictions(
+            DomainClassifier domains, JidPriorityClassifier priorities, Endpoints endpoints, RouteHooks hooks) {
         this.domains = domains;
         this.priorities = priorities;
         this.endpoints = endpoints;

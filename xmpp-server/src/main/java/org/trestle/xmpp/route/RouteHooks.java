@@ -1,14 +1,14 @@
 package org.trestle.xmpp.route;
 
-import org.trestle.xmpp.jid.Jid;
-import java.util.function.BiPredicate;
 import java.util.List;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stanza.Message;

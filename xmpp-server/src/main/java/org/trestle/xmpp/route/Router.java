@@ -95,7 +95,8 @@ public final class Router implements StanzaRouter {
         this.hooks = hooks;
         this.services = services;
         domainClassifier = new DomainClassifier(domains, directory, isComponent, services.domains()::serves);
-        restrictions = new OriginatorRestrictions(domainClassifier, dependencies.priorities(), dependencies.endpoints(), hooks);
+        restrictions = new OriginatorRestrictions(
+                domainClassifier, dependencies.priorities(), dependencies.endpoints(), hooks);
         meters = new RouteMeters(dependencies.registry());
         bounces = new StanzaBouncer(reply -> dispatch(new Envelope(reply, null, 0), null), meters);
         link = new RoutingFrameSender(dependencies.cluster().bus(), domains, meters);

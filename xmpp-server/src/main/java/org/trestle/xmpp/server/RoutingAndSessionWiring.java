@@ -1,7 +1,5 @@
 package org.trestle.xmpp.server;
 
-import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.jid.Jid;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
@@ -38,6 +36,7 @@ import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.calls.live.GuestAdmissionStore;
 import org.trestle.xmpp.federation.Federation;
 import org.trestle.xmpp.jid.DomainJid;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionLimits;
@@ -55,6 +54,7 @@ import org.trestle.xmpp.sm.ResumeHandler;
 import org.trestle.xmpp.sm.StreamManagementFactory;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamError;
 

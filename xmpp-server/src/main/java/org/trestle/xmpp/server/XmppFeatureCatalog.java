@@ -1,6 +1,5 @@
 package org.trestle.xmpp.server;
 
-import org.trestle.xmpp.feature.devices.DevicesFeature;
 import java.util.List;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.ImplementedSpecification;
@@ -15,6 +14,7 @@ import org.trestle.xmpp.feature.caps.CapsFeature;
 import org.trestle.xmpp.feature.carbons.CarbonsFeature;
 import org.trestle.xmpp.feature.contact.ContactFeature;
 import org.trestle.xmpp.feature.csi.CsiFeature;
+import org.trestle.xmpp.feature.devices.DevicesFeature;
 import org.trestle.xmpp.feature.disco.DiscoFeature;
 import org.trestle.xmpp.feature.extdisco.ExtDiscoFeature;
 import org.trestle.xmpp.feature.hostmeta.HostMetaFeature;

@@ -1,11 +1,11 @@
 package org.trestle.xmpp.session;
 
-import org.trestle.auth.accounts.LoginCredential;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Tables;
@@ -37,8 +37,8 @@ import org.trestle.xmpp.xml.Element;
 public final class ClientSession extends Endpoint {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
-    private static final SessionAttribute<LoginCredential> CREDENTIAL =
-            SessionAttribute.of("credential", LoginCredential.UNRECORDED, LoginCredential::decode, LoginCredential::encode);
+    private static final SessionAttribute<LoginCredential> CREDENTIAL = SessionAttribute.of(
+            "credential", LoginCredential.UNRECORDED, LoginCredential::decode, LoginCredential::encode);
 
     private final FullJid jid;
     private volatile ConferenceUrlParameters query;
@@ -62,7 +62,13 @@ public final class ClientSession extends Endpoint {
         this.lifecycle = new SessionLifecycle(phase);
         if (phase != Phase.RESTORING) {
             LoginCredential login = stream.credential();
-            attributes.put(CREDENTIAL, login != null ? login : sessions.enforcer().revocations().issue(jid.bareJid().toString(), ""));
+            attributes.put(
+                    CREDENTIAL,
+                    login != null
+                            ? login
+                            : sessions.enforcer()
+                                    .revocations()
+                                    .issue(jid.bareJid().toString(), ""));
         }
         this.presenceState = new SessionPresence(this, sessions);
         this.manager = sessions.sessionContext().streamManagers().apply(this);

@@ -1,12 +1,12 @@
 package org.trestle.xmpp.session;
 
-import org.trestle.auth.accounts.LoginCredential;
-import org.trestle.xmpp.jid.FullJid;
-import org.trestle.auth.fast.FastTokenStore;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import java.util.regex.Matcher;
+import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.cluster.api.Binding;
+import org.trestle.xmpp.jid.FullJid;
 
 /**
  * Names the device of a session, such that every node can read the name from the session's directory entry. A client

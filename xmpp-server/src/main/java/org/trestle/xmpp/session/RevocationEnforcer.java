@@ -1,21 +1,21 @@
 package org.trestle.xmpp.session;
 
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountIdentity;
-import org.trestle.xmpp.stream.c2s.UnboundLogin;
-import org.trestle.xmpp.stream.StreamError;
+import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.xmpp.endpoint.Endpoints;
-import org.trestle.auth.accounts.CredentialRevocations;
-import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.jid.BareJid;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
-import java.util.Map;
-import java.util.List;
-import java.util.function.Consumer;
-import java.util.concurrent.ConcurrentHashMap;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.c2s.UnboundLogin;
 
 /**
  * Ends this node's sessions and waiting streams when their credential is revoked or their account is deleted. A session
@@ -68,7 +68,8 @@ public final class RevocationEnforcer implements AutoCloseable {
         return stream;
     }
 
-    // Both listeners visit the waiting streams first. A stream that stops waiting meanwhile is in the directory by then.
+    // Both listeners visit the waiting streams first. A stream that stops waiting meanwhile is in the directory by
+    // then.
 
     private void onRevoked(String account) {
         waiting.getOrDefault(account, Set.of()).forEach(WaitingStream::check);

@@ -6,13 +6,11 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Row;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointContext;
@@ -44,7 +42,7 @@ public final class Sessions implements AutoCloseable {
     private final SessionSettings settings;
     private final SessionAdmission admission;
     private final AtomicInteger count = new AtomicInteger();
-    
+
     private volatile boolean open = true;
     private volatile @Nullable String redirectHost;
 
@@ -69,8 +67,10 @@ public final class Sessions implements AutoCloseable {
                 onUnbound(binding, cause);
             }
         });
-        this.enforcer = new RevocationEnforcer(cluster, endpoints,
- binding -> unbind(BareJid.of(binding.account()).withResource(binding.resource()), binding.session()));
+        this.enforcer = new RevocationEnforcer(
+                cluster,
+                endpoints,
+                binding -> unbind(BareJid.of(binding.account()).withResource(binding.resource()), binding.session()));
     }
 
     public SessionContext sessionContext() {
@@ -122,8 +122,8 @@ public final class Sessions implements AutoCloseable {
     }
 
     public RevocationEnforcer enforcer() {
- return enforcer;
- }
+        return enforcer;
+    }
 
     /** Returns the text set with {@code xmpp motd add}, or null. */
     @Nullable
@@ -195,7 +195,7 @@ public final class Sessions implements AutoCloseable {
             return; // The session is already closing and has removed the entry itself.
         }
         if (cause == ClusterSessionDirectory.Cause.CLOSED) {
-// A session that ends normally is unregistered before its directory entry is removed. This one is still
+            // A session that ends normally is unregistered before its directory entry is removed. This one is still
             // registered, so an administrator must have removed the entry.
             session.close(
                     StreamError.of(StreamError.Condition.POLICY_VIOLATION, "an administrator has ended this session"));

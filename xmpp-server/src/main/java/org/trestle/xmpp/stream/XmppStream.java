@@ -1,11 +1,11 @@
 package org.trestle.xmpp.stream;
 
-import org.trestle.auth.accounts.LoginCredential;
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
 

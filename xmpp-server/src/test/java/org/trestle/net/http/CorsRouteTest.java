@@ -16,12 +16,20 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 
 /** Tests which origins may use a route from a browser. */
 final class CorsRouteTest {
     private static final String ALLOWED = "Access-Control-Allow-Origin";
 
     private static final HttpRoute ROUTE = new HttpRoute() {
+        @Override
+        public HandlerPolicy policy() {
+            return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+        }
+
         @Override
         public boolean serves(String path) {
             return true;

@@ -19,6 +19,9 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.peer.ProxyProtocol;
@@ -56,6 +59,11 @@ final class ForwardedTest {
             .join();
 
     private static final class Echo implements HttpRoute {
+        @Override
+        public HandlerPolicy policy() {
+            return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+        }
+
         @Override
         public boolean serves(String path) {
             return true;

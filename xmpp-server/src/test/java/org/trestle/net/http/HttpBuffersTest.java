@@ -28,7 +28,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
 import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
@@ -57,6 +60,11 @@ final class HttpBuffersTest {
     private SharedPort port;
 
     private static final class Route implements HttpRoute {
+        @Override
+        public HandlerPolicy policy() {
+            return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+        }
+
         @Override
         public boolean serves(String path) {
             return true;

@@ -26,6 +26,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.ProtocolDetectionLimits;
@@ -45,6 +48,11 @@ final class HttpServerTest {
 
     /** Echoes the request. {@code /late} responds when the test allows it, and {@code /socket} is a WebSocket echo. */
     private final class Echo implements HttpRoute {
+        @Override
+        public HandlerPolicy policy() {
+            return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+        }
+
         @Override
         public boolean serves(String path) {
             return !path.startsWith("/none");

@@ -2,7 +2,6 @@ package org.trestle.node.upload;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import org.trestle.auth.accounts.LoginCredential;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.File;
 import java.io.IOException;
@@ -20,6 +19,7 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.net.http.HttpLimits;

@@ -10,7 +10,6 @@ import static org.trestle.node.upload.UploadCluster.ALICE;
 import static org.trestle.node.upload.UploadCluster.BOB;
 import static org.trestle.node.upload.UploadCluster.content;
 
-import org.trestle.auth.accounts.CredentialRevocations;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.http.HttpResponse;
@@ -27,6 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.net.http.HttpLimits;
@@ -78,12 +78,17 @@ final class UploadHttpTest {
         String alice = UploadCluster.ALICE.toString();
         List<FileTransferEndpoints.Slot> slots = new ArrayList<>();
         for (String device : List.of("phone", "phone", "phone", "desk")) {
-            slots.add(node.service.reserve(UploadCluster.ALICE, revocations.issue(alice, device), "a", 2, null).toCompletableFuture().join());
+            slots.add(node.service
+                    .reserve(UploadCluster.ALICE, revocations.issue(alice, device), "a", 2, null)
+                    .toCompletableFuture()
+                    .join());
         }
         assertEquals(201, node.put(slots.get(0), content(2)));
         try (Socket begun = node.connect()) {
             begun.getOutputStream().write(putHead(slots.get(1), 2, "Expect: 100-continue\r\n"));
-            assertEquals("HTTP/1.1 100 Continue\r\n\r\n", new String(begun.getInputStream().readNBytes(25), UTF_8));
+            assertEquals(
+                    "HTTP/1.1 100 Continue\r\n\r\n",
+                    new String(begun.getInputStream().readNBytes(25), UTF_8));
             revocations.revoke(alice, List.of("phone")).toCompletableFuture().join();
             begun.getOutputStream().write(content(2));
             assertEquals("HTTP/1.1 409", statusLine(begun));

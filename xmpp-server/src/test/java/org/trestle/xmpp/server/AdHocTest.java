@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import org.trestle.xmpp.stanza.StanzaError;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +38,7 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
@@ -79,7 +79,8 @@ final class AdHocTest {
                     }
 
                     @Override
-                    public @Nullable StanzaError routeOnBehalfOf(Jid originator, Stanza stanza, @Nullable StanzaSource source) {
+                    public @Nullable StanzaError routeOnBehalfOf(
+                            Jid originator, Stanza stanza, @Nullable StanzaSource source) {
                         throw new AssertionError("ad-hoc commands forward nothing");
                     }
 

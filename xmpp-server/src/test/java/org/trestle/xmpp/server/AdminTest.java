@@ -149,14 +149,18 @@ final class AdminTest {
                         "get-user-lastlogin",
                         "get-user-roster",
                         "list",
-"logout",
-"reenable-user",
+                        "logout",
+                        "reenable-user",
                         "set-motd",
                         "set-welcome",
                         "user-stats"),
                 List.copyOf(nodes));
         IqRequester bob = new IqRequester(cluster.node(1).client("bob", "b"));
-        assertEquals(List.of("Show My Devices", "Log Out a Device"), bob.get(SERVER, list).children().stream().map(item -> item.attribute("name")).toList());
+        assertEquals(
+                List.of("Show My Devices", "Log Out a Device"),
+                bob.get(SERVER, list).children().stream()
+                        .map(item -> item.attribute("name"))
+                        .toList());
         bob.refused(Iq.Type.SET, SERVER, execute("add-user"), Condition.FORBIDDEN);
         String node = "<query xmlns='http://jabber.org/protocol/disco#info' node='" + ADMIN + "#add-user'/>";
         bob.refused(Iq.Type.GET, SERVER, node, Condition.ITEM_NOT_FOUND);

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.xmpp.server.FederatedNetwork.await;
 
-import org.trestle.auth.accounts.AnonymousUsernames;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -15,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.policy.FederationLimit;
 import org.trestle.xmpp.server.FederatedNetwork.Site;
@@ -168,7 +168,8 @@ final class FederationTest {
     @Test
     void aRoomDoesNotCarryStanzasWhereTheirOriginatorCannotSend() throws Exception {
         String room = "relay@conference.a.test";
-        String invitation = "<message to='" + room + "'><x xmlns='http://jabber.org/protocol/muc#user'><invite to='%s'><reason>%s</reason></invite></x></message>";
+        String invitation = "<message to='" + room
+                + "'><x xmlns='http://jabber.org/protocol/muc#user'><invite to='%s'><reason>%s</reason></invite></x></message>";
         try (Wire owner = a.client(0, "host");
                 Wire visitor = a.client(0, AnonymousUsernames.next());
                 Wire remote = b.client(0, "far")) {

@@ -1,32 +1,37 @@
 package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Test;
-import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stanza.Stanza;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.trestle.xmpp.stanza.Message;
-import java.util.List;
-import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.stanza.Iq;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import static org.trestle.xmpp.server.RoomClients.MUC;
 import static org.trestle.xmpp.server.RoomClients.ROOM;
 import static org.trestle.xmpp.server.RoomClients.in;
+
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
 
 /** A block list applies to what rooms and the PubSub service send for a user, and no error shows an occupant's real JID. */
 final class OriginatorRestrictionsTest extends RoomFixture {
     private static final String PUBSUB = "pubsub." + TestCluster.DOMAIN;
 
     private void blocks(Peer who, Jid whom) throws Exception {
-        assertDone(last(ask(who, Iq.Type.SET, who.jid.bare().toString(), "<block xmlns='urn:xmpp:blocking'><item jid='" + whom + "'/></block>")));
+        assertDone(last(ask(
+                who,
+                Iq.Type.SET,
+                who.jid.bare().toString(),
+                "<block xmlns='urn:xmpp:blocking'><item jid='" + whom + "'/></block>")));
         cluster.settle();
     }
 
     private static String invitation(Peer invitee, String reason) {
-        return "<x xmlns='" + MUC + "#user'><invite to='" + invitee.jid + "'><reason>" + reason + "</reason></invite></x>";
+        return "<x xmlns='" + MUC + "#user'><invite to='" + invitee.jid + "'><reason>" + reason
+                + "</reason></invite></x>";
     }
 
     @Test
@@ -42,11 +47,15 @@ final class OriginatorRestrictionsTest extends RoomFixture {
         sends(bob, Message.Type.CHAT, in("carol").toString(), "<body>welcome</body>");
 
         assertHas("welcome", dave.expect());
-        assertEquals(List.of("welcome"), bodies(upTo(carol, each -> each.content().xml().contains("welcome"))));
+        assertEquals(
+                List.of("welcome"),
+                bodies(upTo(carol, each -> each.content().xml().contains("welcome"))));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"<ping xmlns='urn:xmpp:ping'/>", "<vCard xmlns='vcard-temp'/>", "<query xmlns='jabber:iq:last'/>"})
+    @ValueSource(
+            strings = {"<ping xmlns='urn:xmpp:ping'/>", "<vCard xmlns='vcard-temp'/>", "<query xmlns='jabber:iq:last'/>"
+            })
     void theErrorForABlockedOccupantComesFromTheRoom(String request) throws Exception {
         blocks(carol, in("bob"));
         blocks(alice, bob.jid.bare());
@@ -68,15 +77,28 @@ final class OriginatorRestrictionsTest extends RoomFixture {
     @Test
     void theOwnerOfANodeCannotReachAUserWhoBlocksHer() throws Exception {
         cluster.withReplication();
-        cluster.node(0).accounts.add(alice.jid.bare().toString(), "secret", false).toCompletableFuture().get(90, TimeUnit.SECONDS);
+        cluster.node(0)
+                .accounts
+                .add(alice.jid.bare().toString(), "secret", false)
+                .toCompletableFuture()
+                .get(90, TimeUnit.SECONDS);
         blocks(dave, alice.jid.bare());
         String pubsub = "<pubsub xmlns='http://jabber.org/protocol/pubsub";
         assertDone(last(ask(alice, Iq.Type.SET, PUBSUB, pubsub + "'><create node='news'/></pubsub>")));
         for (Peer subscriber : List.of(dave, carol)) {
-            assertDone(last(ask(alice, Iq.Type.SET, PUBSUB, pubsub + "#owner'><subscriptions node='news'><subscription jid='" + subscriber.jid + "' subscription='subscribed'/></subscriptions></pubsub>")));
+            assertDone(last(ask(
+                    alice,
+                    Iq.Type.SET,
+                    PUBSUB,
+                    pubsub + "#owner'><subscriptions node='news'><subscription jid='" + subscriber.jid
+                            + "' subscription='subscribed'/></subscriptions></pubsub>")));
         }
 
-        assertDone(last(ask(alice, Iq.Type.SET, PUBSUB, pubsub + "'><publish node='news'><item><a xmlns='b'>words</a></item></publish></pubsub>")));
+        assertDone(last(ask(
+                alice,
+                Iq.Type.SET,
+                PUBSUB,
+                pubsub + "'><publish node='news'><item><a xmlns='b'>words</a></item></publish></pubsub>")));
 
         reads(carol, "words");
         cluster.settleAll();

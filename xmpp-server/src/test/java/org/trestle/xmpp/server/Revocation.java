@@ -1,9 +1,9 @@
 package org.trestle.xmpp.server;
 
-import java.util.concurrent.TimeUnit;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.trestle.auth.accounts.Accounts;
 
 /** Every way in which the access of Alice's phone can be revoked. */
@@ -28,9 +28,11 @@ enum Revocation {
             case LOGOUT_OF_ALL_DEVICES -> accounts.revocations().revoke(ALICE, null);
             case PASSWORD_RESET -> accounts.passwd(ALICE, "secret");
             case PASSWORD_CHANGE_ON_ANOTHER_DEVICE ->
-                accounts.changeOwnPassword(ALICE, "secret", accounts.revocations().issue(ALICE, device));
+                accounts.changeOwnPassword(
+                        ALICE, "secret", accounts.revocations().issue(ALICE, device));
             case PASSWORD_IMPORT ->
-                importPassword(accounts, "other").thenCompose(imported -> accounts.passwdKeepingSessions(ALICE, "secret"));
+                importPassword(accounts, "other")
+                        .thenCompose(imported -> accounts.passwdKeepingSessions(ALICE, "secret"));
             case DISABLING -> accounts.enable(ALICE, false).thenCompose(disabled -> accounts.enable(ALICE, true));
             case DELETION -> accounts.del(ALICE).thenCompose(deleted -> accounts.add(ALICE, "secret", false));
         };
@@ -38,6 +40,7 @@ enum Revocation {
     }
 
     static CompletionStage<?> importPassword(Accounts accounts, String password) {
-        return accounts.importAll((ALICE + "," + password + "\n").getBytes(StandardCharsets.UTF_8), true, report -> true);
+        return accounts.importAll(
+                (ALICE + "," + password + "\n").getBytes(StandardCharsets.UTF_8), true, report -> true);
     }
 }

@@ -1,51 +1,54 @@
 package org.trestle.xmpp.server;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import java.io.IOException;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Test;
-import java.nio.charset.StandardCharsets;
-import java.util.Set;
-import org.trestle.auth.sasl.SaslMechanisms;
-import org.trestle.auth.accounts.ReplicatedAccountStore;
-import org.trestle.xmpp.feature.push.PushFeature;
-import java.util.regex.Pattern;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.regex.Matcher;
-import org.trestle.auth.attempts.LoginRateLimiter;
-import org.trestle.auth.accounts.LoginCredential;
-import java.util.List;
-import org.trestle.auth.scram.KeyDerivation;
-import org.trestle.auth.keys.Hmac;
-import org.trestle.auth.fast.FastTokenStore;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.trestle.xmpp.feature.devices.Device;
-import java.util.stream.Collectors;
-import org.trestle.auth.keys.ClusterKey;
-import org.trestle.auth.cert.ClientCertificates;
-import org.junit.jupiter.api.BeforeEach;
-import java.util.Base64;
-import org.trestle.xmpp.jid.BareJid;
-import org.junit.jupiter.api.AfterEach;
-import org.trestle.auth.accounts.Accounts;
-import org.trestle.auth.sasl.AccountSaslMechanisms;
-import org.trestle.xmpp.feature.devices.AccountDevices;
-import java.util.concurrent.ExecutionException;
-import java.security.SecureRandom;
-
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.xmpp.server.Revocation.ALICE;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.util.Base64;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.attempts.LoginRateLimiter;
+import org.trestle.auth.cert.ClientCertificates;
+import org.trestle.auth.fast.FastTokenStore;
+import org.trestle.auth.keys.ClusterKey;
+import org.trestle.auth.keys.Hmac;
+import org.trestle.auth.sasl.AccountSaslMechanisms;
+import org.trestle.auth.sasl.SaslMechanisms;
+import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.xmpp.feature.devices.AccountDevices;
+import org.trestle.xmpp.feature.devices.Device;
+import org.trestle.xmpp.feature.push.PushFeature;
+import org.trestle.xmpp.jid.BareJid;
 
 /** Revokes a login in every way, and checks everything that was derived from it, on two complete servers. */
 final class RevocationTest extends RealServers {
-    private static final String OPEN = "<stream:stream to='trestle.test' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>";
+    private static final String OPEN =
+            "<stream:stream to='trestle.test' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>";
     private static final String SUCCESS = "<success xmlns='urn:xmpp:sasl:2'>.*?</success>";
     private static final String REQUEST_TOKEN = "<request-token xmlns='urn:xmpp:fast:0' mechanism='HT-SHA-256-NONE'/>";
-    private static final String BIND2 = "<bind xmlns='urn:xmpp:bind:0'><enable xmlns='urn:xmpp:sm:3' resume='true'/></bind>";
+    private static final String BIND2 =
+            "<bind xmlns='urn:xmpp:bind:0'><enable xmlns='urn:xmpp:sm:3' resume='true'/></bind>";
     private static final String PHONE = FastTokenStore.clientName(ALICE, "phone");
-    private static final String COMMAND = "<command xmlns='http://jabber.org/protocol/commands' node='urn:trestle:devices:0#";
+    private static final String COMMAND =
+            "<command xmlns='http://jabber.org/protocol/commands' node='urn:trestle:devices:0#";
 
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 10);
     private Accounts accounts;
@@ -55,7 +58,8 @@ final class RevocationTest extends RealServers {
         TestCluster.Node node = cluster.node(servers.size());
         ReplicatedAccountStore store = (ReplicatedAccountStore) node.accounts;
         return new AccountSaslMechanisms(
-                new AccountSaslMechanisms.Keys(store, derivation, new ClusterKey(node.tables, new SecureRandom()), store.tokens()),
+                new AccountSaslMechanisms.Keys(
+                        store, derivation, new ClusterKey(node.tables, new SecureRandom()), store.tokens()),
                 ClientCertificates.NONE,
                 LoginRateLimiter.standard(),
                 new SecureRandom());
@@ -83,7 +87,9 @@ final class RevocationTest extends RealServers {
         enablePush(sleeping, "phone");
         sleeping.abort();
         Wire first = bind(token(0, success, ""), "first");
-        String id = first.send("<enable xmlns='urn:xmpp:sm:3' resume='true'/>").until("<enabled [^>]*id='([^']+)'").group(1);
+        String id = first.send("<enable xmlns='urn:xmpp:sm:3' resume='true'/>")
+                .until("<enabled [^>]*id='([^']+)'")
+                .group(1);
         Wire moved = token(1, success, "<resume xmlns='urn:xmpp:sm:3' h='0' previd='" + id + "'/>");
         moved.until("<resumed ");
         Wire bound = bind(token(1, success, ""), "bound");
@@ -101,7 +107,11 @@ final class RevocationTest extends RealServers {
             stream.until("<stream:error>.*" + reason);
         }
         token(0, success, "").until("<failure[^>]*><not-authorized");
-        password(0, "phone", "<resume xmlns='urn:xmpp:sm:3' h='0' previd='" + find(success, "<enabled [^>]*id='([^']+)'") + "'/>")
+        password(
+                        0,
+                        "phone",
+                        "<resume xmlns='urn:xmpp:sm:3' h='0' previd='" + find(success, "<enabled [^>]*id='([^']+)'")
+                                + "'/>")
                 .until("<failed xmlns='urn:xmpp:sm:3'");
         assertEquals(Set.of(), pushDevices());
         ping(bob);
@@ -123,14 +133,16 @@ final class RevocationTest extends RealServers {
         Wire service = Wire.component(components(1), "cb1", "secret-of-cb1");
         service.until("<handshake");
 
-        phone.send("<iq type='set' id='p'><query xmlns='jabber:iq:register'><username>alice</username><password>new</password></query></iq>")
+        phone.send(
+                        "<iq type='set' id='p'><query xmlns='jabber:iq:register'><username>alice</username><password>new</password></query></iq>")
                 .until("<iq(?=[^>]*type='result')[^>]*id='p'");
 
         ping(phone);
         thief.until("<stream:error>");
         phone.send("</stream:stream>").until("</stream:stream>");
         cluster.settleAll();
-        Wire.client(clients(0), "bob", "desk").send("<message type='chat' to='" + ALICE + "'><body>hello</body></message>");
+        Wire.client(clients(0), "bob", "desk")
+                .send("<message type='chat' to='" + ALICE + "'><body>hello</body></message>");
         String pushed = service.until("^.*<publish node='phone'").group();
         assertFalse(pushed.contains("thief"), pushed);
     }
@@ -141,7 +153,9 @@ final class RevocationTest extends RealServers {
         Revocation.DEVICE_LOGOUT.apply(accounts, PHONE);
         assertThrows(
                 ExecutionException.class,
-                () -> accounts.changeOwnPassword(ALICE, "stolen", phone).toCompletableFuture().get(90, TimeUnit.SECONDS));
+                () -> accounts.changeOwnPassword(ALICE, "stolen", phone)
+                        .toCompletableFuture()
+                        .get(90, TimeUnit.SECONDS));
         ping(Wire.client(clients(0), "alice", "desk"));
     }
 
@@ -168,20 +182,30 @@ final class RevocationTest extends RealServers {
         Wire desk = Wire.client(clients(0), "alice", "desk");
         cluster.settleAll();
 
-        String list = desk.send("<iq type='set' id='l' to='trestle.test'>" + COMMAND + "list'/></iq>").until("<command .*</command>").group();
-        for (String line : List.of("Chat on phone (online, login token from ", "tablet (offline, push notifications)", "desk (this device)")) {
+        String list = desk.send("<iq type='set' id='l' to='trestle.test'>" + COMMAND + "list'/></iq>")
+                .until("<command .*</command>")
+                .group();
+        for (String line : List.of(
+                "Chat on phone (online, login token from ",
+                "tablet (offline, push notifications)",
+                "desk (this device)")) {
             assertTrue(list.contains(line), list);
         }
-        String form = desk.send("<iq type='set' id='f' to='trestle.test'>" + COMMAND + "logout'/></iq>").until("<command .*</command>").group();
+        String form = desk.send("<iq type='set' id='f' to='trestle.test'>" + COMMAND + "logout'/></iq>")
+                .until("<command .*</command>")
+                .group();
         assertFalse(form.contains("this device"), form);
-        String submit = "<iq type='set' id='s' to='trestle.test'>" + COMMAND + "logout' sessionid='" + find(form, "sessionid='([^']+)'")
+        String submit = "<iq type='set' id='s' to='trestle.test'>" + COMMAND + "logout' sessionid='"
+                + find(form, "sessionid='([^']+)'")
                 + "'><x xmlns='jabber:x:data' type='submit'><field var='devices'><value>%s</value></field></x></command></iq>";
         desk.send(submit.formatted("unknown")).until("<bad-payload");
         desk.send(submit.formatted(PHONE)).until("status='completed'");
 
         phone.until("<stream:error><policy-violation");
         cluster.settleAll();
-        assertEquals(Set.of("desk", "tablet"), devices().stream().map(Device::description).collect(Collectors.toSet()));
+        assertEquals(
+                Set.of("desk", "tablet"),
+                devices().stream().map(Device::description).collect(Collectors.toSet()));
     }
 
     @Test
@@ -192,7 +216,8 @@ final class RevocationTest extends RealServers {
             Revocation.DEVICE_LOGOUT.apply(accounts, "device" + i);
         }
         assertTrue(accounts.revocations().isRevoked(ALICE, phone));
-        assertFalse(accounts.revocations().isRevoked(ALICE, accounts.revocations().issue(ALICE, PHONE)));
+        assertFalse(
+                accounts.revocations().isRevoked(ALICE, accounts.revocations().issue(ALICE, PHONE)));
     }
 
     private List<Device> devices() throws Exception {
@@ -211,31 +236,37 @@ final class RevocationTest extends RealServers {
     /** Authenticates as the phone, with the token in an earlier success element. */
     private Wire token(int server, String success, String inline) throws IOException {
         byte[] proof = Hmac.of("HmacSHA256", bytes(find(success, " token='([^']+)'")), bytes("Initiator"));
-        return authenticate(server, "HT-SHA-256-NONE", "alice\0" + new String(proof, StandardCharsets.ISO_8859_1), "phone", inline);
+        return authenticate(
+                server, "HT-SHA-256-NONE", "alice\0" + new String(proof, StandardCharsets.ISO_8859_1), "phone", inline);
     }
 
-    private Wire authenticate(int server, String mechanism, String initial, String device, String inline) throws IOException {
+    private Wire authenticate(int server, String mechanism, String initial, String device, String inline)
+            throws IOException {
         Wire wire = new Wire(clients(server));
         wire.send(OPEN).until("</stream:features>");
         return wire.send("<authenticate xmlns='urn:xmpp:sasl:2' mechanism='" + mechanism + "'><initial-response>"
                 + Base64.getEncoder().encodeToString(bytes(initial)) + "</initial-response><user-agent id='" + device
-                + "'><software>Chat</software><device>" + device + "</device></user-agent>" + inline + "</authenticate>");
+                + "'><software>Chat</software><device>" + device + "</device></user-agent>" + inline
+                + "</authenticate>");
     }
 
     private static Wire bind(Wire wire, String resource) throws IOException {
         wire.until(SUCCESS);
-        wire.send("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>" + resource + "</resource></bind></iq>")
+        wire.send("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>" + resource
+                        + "</resource></bind></iq>")
                 .until("</jid>");
         return wire;
     }
 
     private static void enablePush(Wire wire, String node) throws IOException {
-        wire.send("<iq type='set' id='e'><enable xmlns='urn:xmpp:push:0' jid='cb1.trestle.test' node='" + node + "'/></iq>")
+        wire.send("<iq type='set' id='e'><enable xmlns='urn:xmpp:push:0' jid='cb1.trestle.test' node='" + node
+                        + "'/></iq>")
                 .until("<iq(?=[^>]*type='result')[^>]*id='e'");
     }
 
     private static void ping(Wire wire) throws IOException {
-        wire.send("<iq type='get' id='alive'><ping xmlns='urn:xmpp:ping'/></iq>").until("id='alive'");
+        wire.send("<iq type='get' id='alive'><ping xmlns='urn:xmpp:ping'/></iq>")
+                .until("id='alive'");
     }
 
     private static byte[] bytes(String text) {

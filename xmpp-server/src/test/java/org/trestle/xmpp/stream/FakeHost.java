@@ -1,7 +1,5 @@
 package org.trestle.xmpp.stream;
 
-import org.trestle.xmpp.stream.c2s.UnboundLogin;
-import org.trestle.auth.accounts.LoginCredential;
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -10,6 +8,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
@@ -20,6 +19,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.c2s.BindResult;
 import org.trestle.xmpp.stream.c2s.ClientStreamBackend;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
+import org.trestle.xmpp.stream.c2s.UnboundLogin;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
 import org.trestle.xmpp.stream.component.ComponentStreamBackend;
 import org.trestle.xmpp.xml.Element;

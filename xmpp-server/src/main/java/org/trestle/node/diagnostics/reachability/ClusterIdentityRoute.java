@@ -3,6 +3,9 @@ package org.trestle.node.diagnostics.reachability;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -15,6 +18,11 @@ import org.trestle.node.web.body.JsonRoute;
  * token changes when the node joins a cluster.
  */
 record ClusterIdentityRoute(Supplier<String> identity) implements JsonRoute {
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+    }
+
     @Override
     public boolean serves(String path) {
         return path.equals(CallJoinPageHostCheck.IDENTITY_PATH);

@@ -6,6 +6,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -47,6 +50,11 @@ public final class ProbeReportRoute implements JsonRoute {
     public HttpRoute probeRoute() {
         return new JsonRoute() {
             @Override
+            public HandlerPolicy policy() {
+                return ProbeReportRoute.this.policy();
+            }
+
+            @Override
             public boolean serves(String path) {
                 return path.equals(ExternalProbeReportSender.PATH);
             }
@@ -66,6 +74,11 @@ public final class ProbeReportRoute implements JsonRoute {
     /** Returns whether a check from this address counts as evidence from outside. */
     public boolean isOutside(InetAddress address) {
         return store.parts().traffic().isOutside(address);
+    }
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.EVERYONE.costing(RequestCost.REPLICATED_WRITE);
     }
 
     @Override

@@ -1,6 +1,5 @@
 package org.trestle.node.upload.catalog;
 
-import org.trestle.auth.accounts.LoginCredential;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.security.SecureRandom;
@@ -14,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.ConcurrencyLimiter;
@@ -76,12 +76,14 @@ public final class SlotIssuer {
             return CompletableFuture.failedFuture(
                     refusal("too many slot requests are in progress; retry in a moment", null));
         }
-        CompletionStage<UploadRecord> slot = queue.submit(account, () -> reserve(account.toString(), credential, name, size, type));
+        CompletionStage<UploadRecord> slot =
+                queue.submit(account, () -> reserve(account.toString(), credential, name, size, type));
         return slot.whenComplete((issued, failure) -> pending.release(account.toString()))
                 .thenCompose(issued -> tables.awaitAppliedEverywhere().thenApply(everywhere -> issued));
     }
 
-    private CompletionStage<UploadRecord> reserve(String account, LoginCredential credential, String name, long size, String type) {
+    private CompletionStage<UploadRecord> reserve(
+            String account, LoginCredential credential, String name, long size, String type) {
         StanzaErrorException refusal = checkQuotas(account, 1, size);
         // Check for space in the replicated state. Upload records have a lower priority than other account data, so
         // that they cannot crowd out rosters.

@@ -1,12 +1,12 @@
 package org.trestle.node.upload.catalog;
 
-import org.trestle.auth.accounts.LoginCredential;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
@@ -117,7 +117,12 @@ public record UploadRecord(
                         Instant.ofEpochMilli(in.readLong()),
                         in.readBoolean()
                                 ? readStored(in)
-                                : new Reserved(in.readUTF(), Instant.ofEpochMilli(in.readLong()), in.available() > 0 ? LoginCredential.decode(in.readUTF()) : LoginCredential.UNRECORDED),
+                                : new Reserved(
+                                        in.readUTF(),
+                                        Instant.ofEpochMilli(in.readLong()),
+                                        in.available() > 0
+                                                ? LoginCredential.decode(in.readUTF())
+                                                : LoginCredential.UNRECORDED),
                         row.version()));
     }
 

@@ -1,16 +1,16 @@
 package org.trestle.node.upload.http;
 
-import org.trestle.node.upload.catalog.UploadRecord;
-import org.trestle.auth.accounts.CredentialRevocations;
-import org.jspecify.annotations.Nullable;
 import io.micrometer.core.instrument.Counter;
 import java.io.Closeable;
 import java.time.Instant;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadStore;
 import org.trestle.node.upload.storage.BlockingAsyncAdapter;
 import org.trestle.node.upload.storage.UploadContentStore;

@@ -75,7 +75,8 @@ final class UploadReceiver implements BodySink {
         // A version conflict is ignored here. It means that the slot was extended, used or deleted concurrently, and
         // the slot is checked again when the next chunk arrives.
         return context.store()
-                .save(current.with(new UploadRecord.Reserved(reserved.token(), now.plus(SlotIssuer.SLOT_LIFETIME), reserved.credential())))
+                .save(current.with(new UploadRecord.Reserved(
+                        reserved.token(), now.plus(SlotIssuer.SLOT_LIFETIME), reserved.credential())))
                 .thenAccept(saved -> {});
     }
 

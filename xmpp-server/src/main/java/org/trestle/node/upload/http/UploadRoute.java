@@ -16,9 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.BudgetShares;
+import org.trestle.cluster.budget.HandlerPolicy;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Principal;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.net.http.BodySink;
 import org.trestle.net.http.BodySource;
@@ -95,6 +98,11 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
     /** Returns the value of the Authorization header that a PUT request for this slot must have. */
     public static String authorization(UploadRecord.Reserved slot) {
         return TOKEN_SCHEME + slot.token();
+    }
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.EVERYONE.costing(RequestCost.CONNECTION);
     }
 
     @Override

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -67,6 +70,11 @@ public final class CommandRoute implements JsonRoute {
     public static boolean takesBody(ConsoleCommand<?> verb) {
         return !isReadOnly(verb)
                 || verb.usage().arguments().stream().anyMatch(argument -> argument.type() == Usage.Type.FILE);
+    }
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.OPERATORS.costing(RequestCost.COMMAND);
     }
 
     @Override

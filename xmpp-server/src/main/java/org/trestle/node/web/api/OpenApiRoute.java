@@ -3,6 +3,9 @@ package org.trestle.node.web.api;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -18,6 +21,11 @@ public final class OpenApiRoute implements JsonRoute {
     /** @param otherPaths writes the descriptions of the paths that are not console commands */
     public OpenApiRoute(List<ConsoleCommand<?>> commands, JsonResponses.Members otherPaths) {
         this.document = new LazyCachedResponseBody<>(() -> OpenApiWriter.of(commands, otherPaths));
+    }
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
     }
 
     @Override

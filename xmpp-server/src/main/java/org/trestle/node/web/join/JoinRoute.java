@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -80,6 +83,11 @@ public final class JoinRoute implements JsonRoute {
         this.clock = clock;
         this.page = page;
         this.limits = new JoinLimits(nanoTime);
+    }
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.EVERYONE.costing(RequestCost.KEY_DERIVATION);
     }
 
     @Override

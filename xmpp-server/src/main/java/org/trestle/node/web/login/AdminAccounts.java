@@ -27,9 +27,14 @@ public record AdminAccounts(Accounts accounts, OperatorAccountStore operators, C
 
     /**
      * Returns a value that changes whenever the password is changed or the account is recreated, because each generates
-     * a new salt.
+     * a new salt. It also changes when all logins of an XMPP account are revoked.
      */
     String passwordVersion(String account) {
+        long generation = account.indexOf('@') < 0 ? 0 : accounts.revocations().minGeneration(account);
+        return generation == 0 ? keyVersion(account) : keyVersion(account) + " " + generation;
+    }
+
+    private String keyVersion(String account) {
         ScramKeys keys = passwords.keys(account);
         if (keys != null && keys.isComplete()) {
             return HexFormat.of().formatHex(keys.sha256().salt());

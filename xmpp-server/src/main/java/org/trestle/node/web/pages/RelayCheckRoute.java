@@ -8,6 +8,9 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -47,6 +50,11 @@ public final class RelayCheckRoute implements JsonRoute {
         this.relays = relays;
         this.administrators = administrators;
         this.open = open;
+    }
+
+    @Override
+    public HandlerPolicy policy() {
+        return (open ? AccessRule.EVERYONE : AccessRule.OPERATORS).costing(RequestCost.KEY_DERIVATION);
     }
 
     @Override

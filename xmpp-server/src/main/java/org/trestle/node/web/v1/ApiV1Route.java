@@ -10,6 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -60,6 +63,11 @@ public final class ApiV1Route implements HttpRoute {
         this.xmpp = new XmppConfigurationResource(
                 dependencies.cluster(), dependencies.settings(), dependencies.callBridges());
         this.alarms = new AlarmsResource(dependencies.alarms());
+    }
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.OPERATORS.costing(RequestCost.COMMAND);
     }
 
     @Override

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.AdHocCommand;
 import org.trestle.xmpp.feature.AdHocStep;
 import org.trestle.xmpp.feature.DiscoInfo;
@@ -47,6 +49,7 @@ public final class AdHocFeature implements Feature {
                 "command",
                 AdHocStep.COMMANDS,
                 IqHandlerScope.SERVER,
+                AccessRule.LOCAL.costing(RequestCost.KEY_DERIVATION),
                 request -> run(context, sessions, request));
     }
 

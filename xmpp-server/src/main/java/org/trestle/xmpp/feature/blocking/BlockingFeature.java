@@ -4,11 +4,11 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Tables;
-import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.ImplementedSpecification;
-import org.trestle.xmpp.feature.IqHandler;
 import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.jid.BareJid;
@@ -37,15 +37,35 @@ public final class BlockingFeature implements Feature {
         context.route().blockLists(lists::blocks);
         BlockListWriter writer = new BlockListWriter(context.services());
         context.disco(NAMESPACE, IqHandlerScope.SERVER);
-        context.iq(Iq.Type.GET, "blocklist", NAMESPACE, IqHandlerScope.ACCOUNT, request -> {
-            pushes.subscribe(request.iq().from());
-            request.answer(items(
-                    "blocklist",
-                    account(request) == null ? Set.of() : list(tables, request).jids()));
-        });
-        IqHandler block = new AccountsOnlyIqHandler(context.services().accounts(), request -> block(writer, request));
-        context.iq(Iq.Type.SET, "block", NAMESPACE, IqHandlerScope.ACCOUNT, block);
-        context.iq(Iq.Type.SET, "unblock", NAMESPACE, IqHandlerScope.ACCOUNT, request -> unblock(writer, request));
+        context.iq(
+                Iq.Type.GET,
+                "blocklist",
+                NAMESPACE,
+                IqHandlerScope.ACCOUNT,
+                AccessRule.LOCAL.costing(RequestCost.MEMORY),
+                request -> {
+                    pushes.subscribe(request.iq().from());
+                    request.answer(items(
+                            "blocklist",
+                            account(request) == null
+                                    ? Set.of()
+                                    : list(tables, request).jids()));
+                });
+
+        context.iq(
+                Iq.Type.SET,
+                "block",
+                NAMESPACE,
+                IqHandlerScope.ACCOUNT,
+                AccessRule.REGISTERED.costing(RequestCost.REPLICATED_WRITE),
+                request -> block(writer, request));
+        context.iq(
+                Iq.Type.SET,
+                "unblock",
+                NAMESPACE,
+                IqHandlerScope.ACCOUNT,
+                AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE),
+                request -> unblock(writer, request));
     }
 
     static Element items(String name, Set<Jid> jids) {

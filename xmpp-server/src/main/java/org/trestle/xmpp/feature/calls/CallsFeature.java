@@ -2,6 +2,8 @@ package org.trestle.xmpp.feature.calls;
 
 import java.security.SecureRandom;
 import java.util.List;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -32,15 +34,57 @@ public final class CallsFeature implements Feature {
         FeatureServices services = context.services();
         SecureRandom random = new SecureRandom();
         CallBridgeRequestHandler hosts = new CallBridgeRequestHandler(services, random);
-        context.iq(Iq.Type.SET, "host", NAMESPACE, IqHandlerScope.SERVER, hosts::heartbeat);
-        context.iq(Iq.Type.GET, "state", NAMESPACE, IqHandlerScope.SERVER, hosts::state);
-        context.iq(Iq.Type.SET, "report", NAMESPACE, IqHandlerScope.SERVER, hosts::report);
-        context.iq(Iq.Type.SET, "moderate", NAMESPACE, IqHandlerScope.SERVER, hosts::moderate);
-        context.iq(Iq.Type.SET, "admit", NAMESPACE, IqHandlerScope.SERVER, new TicketRequestHandler(services, random));
+        context.iq(
+                Iq.Type.SET,
+                "host",
+                NAMESPACE,
+                IqHandlerScope.SERVER,
+                AccessRule.COMPONENTS.costing(RequestCost.REPLICATED_WRITE),
+                hosts::heartbeat);
+        context.iq(
+                Iq.Type.SET,
+                "report",
+                NAMESPACE,
+                IqHandlerScope.SERVER,
+                AccessRule.COMPONENTS.costing(RequestCost.REPLICATED_WRITE),
+                hosts::report);
+        context.iq(
+                Iq.Type.SET,
+                "moderate",
+                NAMESPACE,
+                IqHandlerScope.SERVER,
+                AccessRule.COMPONENTS.costing(RequestCost.REPLICATED_WRITE),
+                hosts::moderate);
+        context.iq(
+                Iq.Type.SET,
+                "admit",
+                NAMESPACE,
+                IqHandlerScope.SERVER,
+                AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE),
+                new TicketRequestHandler(services, random));
+        context.iq(
+                Iq.Type.GET,
+                "state",
+                NAMESPACE,
+                IqHandlerScope.SERVER,
+                AccessRule.COMPONENTS.costing(RequestCost.MEMORY),
+                hosts::state);
         context.untilClosed(hosts::close);
         OwnSpacesHandler own = new OwnSpacesHandler(services, random);
-        context.iq(Iq.Type.GET, "spaces", NAMESPACE, IqHandlerScope.SERVER, own::list);
-        context.iq(Iq.Type.SET, "space", NAMESPACE, IqHandlerScope.SERVER, own::change);
+        context.iq(
+                Iq.Type.GET,
+                "spaces",
+                NAMESPACE,
+                IqHandlerScope.SERVER,
+                AccessRule.LOCAL.costing(RequestCost.MEMORY),
+                own::list);
+        context.iq(
+                Iq.Type.SET,
+                "space",
+                NAMESPACE,
+                IqHandlerScope.SERVER,
+                AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE),
+                own::change);
         context.untilClosed(own::close);
     }
 }

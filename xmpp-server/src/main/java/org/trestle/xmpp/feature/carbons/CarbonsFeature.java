@@ -4,6 +4,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -37,12 +39,14 @@ public final class CarbonsFeature implements Feature {
                 "enable",
                 NAMESPACE,
                 IqHandlerScope.ACCOUNT,
+                AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE),
                 request -> setEnabled(context.services(), request, true));
         context.iq(
                 Iq.Type.SET,
                 "disable",
                 NAMESPACE,
                 IqHandlerScope.ACCOUNT,
+                AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE),
                 request -> setEnabled(context.services(), request, false));
         context.inlineBind(
                 NAMESPACE,

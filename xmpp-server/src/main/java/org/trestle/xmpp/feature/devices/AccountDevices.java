@@ -1,22 +1,22 @@
 package org.trestle.xmpp.feature.devices;
 
-import org.trestle.cluster.api.Tables;
-import org.trestle.auth.fast.FastTokenSlots;
-import org.trestle.xmpp.session.DeviceNames;
-import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Binding;
-import org.trestle.xmpp.jid.BareJid;
-import org.trestle.auth.accounts.Accounts;
-import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
-import java.util.Map;
-import java.util.List;
 import java.time.Instant;
-import java.util.HashMap;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CompletableFuture;
-import java.util.Collection;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.fast.FastTokenSlots;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.session.DeviceNames;
 
 /** Finds the devices of an account by their FAST tokens, sessions and push registrations, and logs them out. Thread-safe. */
 public final class AccountDevices {
@@ -48,7 +48,10 @@ public final class AccountDevices {
         }
         Map<String, Instant> issued = new HashMap<>();
         for (FastTokenSlots client : accounts.tokens().list(account.toString())) {
-            descriptions.merge(client.client(), client.description(), (resource, software) -> software.isEmpty() ? resource : software);
+            descriptions.merge(
+                    client.client(),
+                    client.description(),
+                    (resource, software) -> software.isEmpty() ? resource : software);
             issued.put(client.client(), client.tokens().get(0).issued());
         }
         List<Device> devices = new ArrayList<>();

@@ -1,8 +1,8 @@
 package org.trestle.xmpp.feature.devices;
 
-import org.jspecify.annotations.Nullable;
-import java.util.List;
 import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client installation that has access to an account.
@@ -13,4 +13,9 @@ import java.time.Instant;
  * @param tokenIssued when it got its newest FAST token, or null if it has none
  * @param push whether it gets push notifications
  */
-public record Device(String name, String description, List<String> resources, @Nullable Instant tokenIssued, boolean push) {}
+public record Device(
+        String name,
+        String description,
+        List<String> resources,
+        @Nullable Instant tokenIssued,
+        boolean push) {}

@@ -1,22 +1,22 @@
 package org.trestle.xmpp.feature.devices;
 
-import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.feature.ImplementedSpecification;
-import org.trestle.xmpp.jid.FullJid;
-import org.trestle.xmpp.form.Field;
-import org.trestle.xmpp.feature.FeatureServices;
-import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.Feature;
-import org.trestle.xmpp.form.DataForm;
-import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
-import org.trestle.xmpp.feature.AdHocStep;
-import org.trestle.xmpp.feature.AdHocCommand;
-import java.util.Set;
-import java.util.List;
-import java.util.function.Function;
-import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.trestle.xmpp.feature.AdHocCommand;
+import org.trestle.xmpp.feature.AdHocStep;
+import org.trestle.xmpp.feature.Feature;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.form.DataForm;
+import org.trestle.xmpp.form.Field;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 
 /** Offers users two ad-hoc commands (XEP-0050): one lists their devices, and the other logs some of them out. */
 public final class DevicesFeature implements Feature {
@@ -44,15 +44,18 @@ public final class DevicesFeature implements Feature {
     public void install(FeatureContext context) {
         FeatureServices services = context.services();
         AccountDevices devices = new AccountDevices(services.cluster(), services.accounts(), pushDevices);
-        context.command(new Command(services, NAMESPACE + "#list", "Show My Devices", requester -> show(devices, requester)));
-        context.command(new Command(services, NAMESPACE + "#logout", "Log Out a Device", requester -> choose(devices, requester)));
+        context.command(
+                new Command(services, NAMESPACE + "#list", "Show My Devices", requester -> show(devices, requester)));
+        context.command(new Command(
+                services, NAMESPACE + "#logout", "Log Out a Device", requester -> choose(devices, requester)));
     }
 
     private static CompletionStage<AdHocStep> show(AccountDevices devices, FullJid requester) {
         String[] lines = devices.list(requester.bareJid()).stream()
                 .map(device -> label(device, requester))
                 .toArray(String[]::new);
-        return AdHocStep.done(DataForm.result(NAMESPACE, List.of(Field.of(Field.Kind.TEXT_MULTI, DEVICES, "Devices", lines))));
+        return AdHocStep.done(
+                DataForm.result(NAMESPACE, List.of(Field.of(Field.Kind.TEXT_MULTI, DEVICES, "Devices", lines))));
     }
 
     private static CompletionStage<AdHocStep> choose(AccountDevices devices, FullJid requester) {
@@ -63,7 +66,9 @@ public final class DevicesFeature implements Feature {
         if (others.isEmpty()) {
             return report("No other device is logged in.");
         }
-        Field field = Field.of(Field.Kind.LIST_MULTI, DEVICES, "Devices").withOptions(others).asRequired();
+        Field field = Field.of(Field.Kind.LIST_MULTI, DEVICES, "Devices")
+                .withOptions(others)
+                .asRequired();
         DataForm form = DataForm.of(
                 DataForm.Type.FORM,
                 NAMESPACE,
@@ -76,13 +81,17 @@ public final class DevicesFeature implements Feature {
             return chosen.isEmpty() || !offered.containsAll(chosen)
                     ? AdHocStep.badPayload("select at least one of the listed devices")
                     : devices.logOut(requester.bareJid(), chosen)
-                            .thenCompose(done -> report("Logged out. A device that has stored your password can log in again, so change the password if the device is lost."))
-                            .exceptionallyCompose(failure -> AdHocStep.refused(CommitFailureStanzaErrors.error(failure, "the logout was not confirmed; try again")));
+                            .thenCompose(
+                                    done -> report(
+                                            "Logged out. A device that has stored your password can log in again, so change the password if the device is lost."))
+                            .exceptionallyCompose(failure -> AdHocStep.refused(CommitFailureStanzaErrors.error(
+                                    failure, "the logout was not confirmed; try again")));
         });
     }
 
     private static CompletionStage<AdHocStep> report(String text) {
-        return AdHocStep.done(DataForm.result(NAMESPACE, List.of(Field.of(Field.Kind.TEXT_SINGLE, "result", "Result", text))));
+        return AdHocStep.done(
+                DataForm.result(NAMESPACE, List.of(Field.of(Field.Kind.TEXT_SINGLE, "result", "Result", text))));
     }
 
     private static String label(Device device, FullJid requester) {
@@ -98,11 +107,13 @@ public final class DevicesFeature implements Feature {
         if (device.tokenIssued() != null) {
             facts.add("login token from " + device.tokenIssued());
         }
-        return (device.description().isEmpty() ? device.name() : device.description()) + " (" + String.join(", ", facts) + ")";
+        return (device.description().isEmpty() ? device.name() : device.description()) + " (" + String.join(", ", facts)
+                + ")";
     }
 
     /** A command that the sessions of registered accounts may execute. */
-    private record Command(FeatureServices services, String node, String title, Function<FullJid, CompletionStage<AdHocStep>> first)
+    private record Command(
+            FeatureServices services, String node, String title, Function<FullJid, CompletionStage<AdHocStep>> first)
             implements AdHocCommand {
         @Override
         public boolean permits(Jid requester) {

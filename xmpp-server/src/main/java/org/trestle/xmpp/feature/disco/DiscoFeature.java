@@ -5,6 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.AccountDiscoNodeProvider;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
@@ -46,15 +48,51 @@ public final class DiscoFeature implements Feature {
                 .identity(
                         new DiscoInfo.Identity("server", "im", context.product().name()));
         context.discovery().items(domain -> components(context));
-        context.iq(Iq.Type.GET, "query", INFO, IqHandlerScope.SERVER, request -> serverInfo(context, request));
-        context.iq(Iq.Type.GET, "query", ITEMS, IqHandlerScope.SERVER, request -> serverItems(context, request));
+        context.iq(
+                Iq.Type.GET,
+                "query",
+                INFO,
+                IqHandlerScope.SERVER,
+                AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
+                request -> serverInfo(context, request));
+        context.iq(
+                Iq.Type.GET,
+                "query",
+                ITEMS,
+                IqHandlerScope.SERVER,
+                AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
+                request -> serverItems(context, request));
         for (IqHandlerScope scope : List.of(IqHandlerScope.ACCOUNT, IqHandlerScope.SUBSCRIBER)) {
-            context.iq(Iq.Type.GET, "query", INFO, scope, orNode(context, request -> accountInfo(context, request)));
-            context.iq(Iq.Type.GET, "query", ITEMS, scope, orNode(context, request -> accountItems(context, request)));
+            context.iq(
+                    Iq.Type.GET,
+                    "query",
+                    INFO,
+                    scope,
+                    AccessRule.AUTHENTICATED.costing(RequestCost.STORE),
+                    orNode(context, request -> accountInfo(context, request)));
+            context.iq(
+                    Iq.Type.GET,
+                    "query",
+                    ITEMS,
+                    scope,
+                    AccessRule.AUTHENTICATED.costing(RequestCost.STORE),
+                    orNode(context, request -> accountItems(context, request)));
         }
         IqHandler unknown = orNode(context, request -> request.refuse(StanzaError.of(Condition.SERVICE_UNAVAILABLE)));
-        context.iq(Iq.Type.GET, "query", INFO, IqHandlerScope.STRANGER, unknown);
-        context.iq(Iq.Type.GET, "query", ITEMS, IqHandlerScope.STRANGER, unknown);
+        context.iq(
+                Iq.Type.GET,
+                "query",
+                INFO,
+                IqHandlerScope.STRANGER,
+                AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
+                unknown);
+        context.iq(
+                Iq.Type.GET,
+                "query",
+                ITEMS,
+                IqHandlerScope.STRANGER,
+                AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
+                unknown);
         for (IqHandlerScope scope : List.of(IqHandlerScope.SERVER, IqHandlerScope.ACCOUNT)) {
             context.disco(INFO, scope);
             context.disco(ITEMS, scope);

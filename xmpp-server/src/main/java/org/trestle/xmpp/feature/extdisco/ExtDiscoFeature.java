@@ -2,6 +2,8 @@ package org.trestle.xmpp.feature.extdisco;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Service;
 import org.trestle.xmpp.feature.Feature;
@@ -44,21 +46,34 @@ public final class ExtDiscoFeature implements Feature {
         Side inside = Side.of(context, context.services().services());
         Side outside = Side.of(context, context.services().services().outside());
         context.disco(NAMESPACE, IqHandlerScope.SERVER);
-        context.iq(Iq.Type.GET, "services", NAMESPACE, IqHandlerScope.SERVER, request -> {
-            if (allowed(context, request)) {
-                boolean isOutside = isOutside(context, request);
-                Side side = isOutside ? outside : inside;
-                // Unsubscribe the requester from the updates for the other kind of connection. A resumed session may
-                // have switched between an edge proxy and a direct connection.
-                (isOutside ? inside : outside).push().forget(request.iq());
-                list(side.services(), side.push(), request);
-            }
-        });
-        context.iq(Iq.Type.GET, "credentials", NAMESPACE, IqHandlerScope.SERVER, request -> {
-            if (allowed(context, request)) {
-                credentials((isOutside(context, request) ? outside : inside).services(), request);
-            }
-        });
+        context.iq(
+                Iq.Type.GET,
+                "services",
+                NAMESPACE,
+                IqHandlerScope.SERVER,
+                AccessRule.LOCAL.costing(RequestCost.MEMORY),
+                request -> {
+                    if (allowed(context, request)) {
+                        boolean isOutside = isOutside(context, request);
+                        Side side = isOutside ? outside : inside;
+                        // Unsubscribe the requester from the updates for the other kind of connection. A resumed
+                        // session may
+                        // have switched between an edge proxy and a direct connection.
+                        (isOutside ? inside : outside).push().forget(request.iq());
+                        list(side.services(), side.push(), request);
+                    }
+                });
+        context.iq(
+                Iq.Type.GET,
+                "credentials",
+                NAMESPACE,
+                IqHandlerScope.SERVER,
+                AccessRule.LOCAL.costing(RequestCost.MEMORY),
+                request -> {
+                    if (allowed(context, request)) {
+                        credentials((isOutside(context, request) ? outside : inside).services(), request);
+                    }
+                });
     }
 
     private static boolean allowed(FeatureContext context, IqRequest request) {

@@ -9,6 +9,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
@@ -74,9 +76,12 @@ public final class JitsiFeature implements Feature {
         context.useShortResumption(account -> installations.all().stream()
                 .anyMatch(each -> each.isServiceAccount(account) || each.hasParticipants(account.domain())));
         context.discovery().identities(domain -> identities(installations.at(domain)));
-        context.serve(new JicofoAddressProxy(
-                installations, context.services().cluster().directory(), context.router()));
-        context.serve(dispatcher);
+        context.serve(
+                "focus",
+                AccessRule.LOCAL.costing(RequestCost.MEMORY),
+                new JicofoAddressProxy(
+                        installations, context.services().cluster().directory(), context.router()));
+        context.serve("jitsi", AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE), dispatcher);
         context.beforeBindResult(newcomer -> installations.at(newcomer.domain()) == null
                 ? List.of()
                 : List.of(welcome(context.discovery().server(newcomer.domain()), newcomer)));

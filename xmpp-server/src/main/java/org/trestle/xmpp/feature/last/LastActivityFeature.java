@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -51,9 +53,16 @@ public final class LastActivityFeature implements Feature {
                 "query",
                 NAMESPACE,
                 IqHandlerScope.SERVER,
+                AccessRule.LOCAL.costing(RequestCost.MEMORY),
                 request -> answer(request, Duration.ofNanos(services.timers().nanos() - startNanos)));
         for (IqHandlerScope scope : List.of(IqHandlerScope.ACCOUNT, IqHandlerScope.SUBSCRIBER)) {
-            context.iq(Iq.Type.GET, "query", NAMESPACE, scope, request -> account(services, recorder, request));
+            context.iq(
+                    Iq.Type.GET,
+                    "query",
+                    NAMESPACE,
+                    scope,
+                    AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
+                    request -> account(services, recorder, request));
         }
         context.route().filter((stanza, source) -> isUnauthorized(context, stanza) ? FORBIDDEN : null);
         context.iq(
@@ -61,6 +70,7 @@ public final class LastActivityFeature implements Feature {
                 "query",
                 NAMESPACE,
                 IqHandlerScope.STRANGER,
+                AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
                 request -> request.refuse(StanzaError.of(Condition.FORBIDDEN)));
     }
 

@@ -4,6 +4,8 @@ import static org.trestle.xmpp.archive.ArchiveRequest.NAMESPACE;
 
 import java.util.List;
 import java.util.Set;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.archive.ArchiveRequest;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
@@ -63,8 +65,20 @@ public final class AccountArchiveFeature implements Feature {
      * same refusal whether or not the account exists.
      */
     private static void register(FeatureContext context, Iq.Type type, String name, IqHandler owner, IqHandler others) {
-        context.iq(type, name, NAMESPACE, IqHandlerScope.ACCOUNT, owner);
-        context.iq(type, name, NAMESPACE, IqHandlerScope.SUBSCRIBER, others);
-        context.iq(type, name, NAMESPACE, IqHandlerScope.STRANGER, others);
+        context.iq(type, name, NAMESPACE, IqHandlerScope.ACCOUNT, AccessRule.LOCAL.costing(RequestCost.STORE), owner);
+        context.iq(
+                type,
+                name,
+                NAMESPACE,
+                IqHandlerScope.SUBSCRIBER,
+                AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
+                others);
+        context.iq(
+                type,
+                name,
+                NAMESPACE,
+                IqHandlerScope.STRANGER,
+                AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
+                others);
     }
 }

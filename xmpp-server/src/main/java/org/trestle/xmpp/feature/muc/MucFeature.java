@@ -5,7 +5,9 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -109,22 +111,23 @@ public final class MucFeature implements Feature {
         JoinScheduler joins = new JoinScheduler(store, deliveries, timers, featureServices.registry());
         RoomStanzaDispatcher requests =
                 new RoomStanzaDispatcher(store, extensions, committer, joins, presenceHandler, names, router, timers);
-        context.serve(new ServiceDomainStanzaHandler() {
-            @Override
-            public boolean serves(String domain) {
-                return services.test(domain) || store.hasRules(domain);
-            }
+        context.serve(
+                "conference", AccessRule.AUTHENTICATED.costing(RequestCost.STORE), new ServiceDomainStanzaHandler() {
+                    @Override
+                    public boolean serves(String domain) {
+                        return services.test(domain) || store.hasRules(domain);
+                    }
 
-            @Override
-            public boolean federates(String domain) {
-                return !store.hasRules(domain); // Other servers cannot reach the rooms of Jitsi Meet.
-            }
+                    @Override
+                    public boolean federates(String domain) {
+                        return !store.hasRules(domain); // Other servers cannot reach the rooms of Jitsi Meet.
+                    }
 
-            @Override
-            public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
-                requests.handle(stanza, to, source);
-            }
-        });
+                    @Override
+                    public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
+                        requests.handle(stanza, to, source);
+                    }
+                });
         context.discovery()
                 .items(queriedDomain -> services.of(queriedDomain).stream()
                         .map(domain -> new DiscoInfo.Item(domain, null, "Rooms"))

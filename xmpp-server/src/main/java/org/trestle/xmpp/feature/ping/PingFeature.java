@@ -1,6 +1,8 @@
 package org.trestle.xmpp.feature.ping;
 
 import java.util.List;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.ImplementedSpecification;
@@ -23,7 +25,13 @@ public final class PingFeature implements Feature {
     @Override
     public void install(FeatureContext context) {
         for (IqHandlerScope scope : List.of(IqHandlerScope.SERVER, IqHandlerScope.ACCOUNT)) {
-            context.iq(Iq.Type.GET, "ping", NAMESPACE, scope, IqRequest::answer);
+            context.iq(
+                    Iq.Type.GET,
+                    "ping",
+                    NAMESPACE,
+                    scope,
+                    AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
+                    IqRequest::answer);
             context.disco(NAMESPACE, scope);
         }
     }

@@ -3,6 +3,8 @@ package org.trestle.xmpp.feature.pubsub;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -88,14 +90,26 @@ public final class PubSubFeature implements Feature {
 
         for (IqHandlerScope scope : ACCOUNT_SCOPES) {
             for (Iq.Type type : List.of(Iq.Type.GET, Iq.Type.SET)) {
-                context.iq(type, "pubsub", PubSubNamespaces.PUBSUB, scope, dispatcher::handle);
-                context.iq(type, "pubsub", PubSubNamespaces.OWNER, scope, dispatcher::handle);
+                context.iq(
+                        type,
+                        "pubsub",
+                        PubSubNamespaces.PUBSUB,
+                        scope,
+                        AccessRule.AUTHENTICATED.costing(RequestCost.STORE),
+                        dispatcher::handle);
+                context.iq(
+                        type,
+                        "pubsub",
+                        PubSubNamespaces.OWNER,
+                        scope,
+                        AccessRule.AUTHENTICATED.costing(RequestCost.STORE),
+                        dispatcher::handle);
             }
         }
         new VCardAndPrivateXmlHandlers(context, runner).install();
 
         PubSubService service = new PubSubService(context, store, dispatcher, discovery);
-        context.serve(service);
+        context.serve("pubsub", AccessRule.AUTHENTICATED.costing(RequestCost.STORE), service);
         context.discovery().items(service::items);
         context.discovery().accountNodes(discovery);
         announce(context, store);

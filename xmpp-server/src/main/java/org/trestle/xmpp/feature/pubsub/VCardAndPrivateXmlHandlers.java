@@ -4,6 +4,8 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.IqHandler;
@@ -32,23 +34,43 @@ record VCardAndPrivateXmlHandlers(FeatureContext context, PubSubIqTransactionRun
                     "vCard",
                     AccountVCard.NAMESPACE,
                     scope,
+                    AccessRule.AUTHENTICATED.costing(RequestCost.STORE),
                     request -> getVCard(request, AccountVCard::read));
             context.iq(
                     Iq.Type.GET,
                     "vcard",
                     AccountVCard.VCARD4_NAMESPACE,
                     scope,
+                    AccessRule.AUTHENTICATED.costing(RequestCost.STORE),
                     request -> getVCard(request, AccountVCard::readVCard4));
-            context.iq(Iq.Type.GET, "query", PrivateXml.NAMESPACE, scope, ownerOnly(scope, this::getPrivate));
             context.iq(
-                    Iq.Type.SET, "vCard", AccountVCard.NAMESPACE, scope, ownerOnly(scope, writer(AccountVCard::write)));
+                    Iq.Type.GET,
+                    "query",
+                    PrivateXml.NAMESPACE,
+                    scope,
+                    AccessRule.AUTHENTICATED.costing(RequestCost.STORE),
+                    ownerOnly(scope, this::getPrivate));
+            context.iq(
+                    Iq.Type.SET,
+                    "vCard",
+                    AccountVCard.NAMESPACE,
+                    scope,
+                    AccessRule.AUTHENTICATED.costing(RequestCost.STORE),
+                    ownerOnly(scope, writer(AccountVCard::write)));
             context.iq(
                     Iq.Type.SET,
                     "vcard",
                     AccountVCard.VCARD4_NAMESPACE,
                     scope,
+                    AccessRule.AUTHENTICATED.costing(RequestCost.STORE),
                     ownerOnly(scope, writer(AccountVCard::writeVCard4)));
-            context.iq(Iq.Type.SET, "query", PrivateXml.NAMESPACE, scope, ownerOnly(scope, writer(PrivateXml::set)));
+            context.iq(
+                    Iq.Type.SET,
+                    "query",
+                    PrivateXml.NAMESPACE,
+                    scope,
+                    AccessRule.AUTHENTICATED.costing(RequestCost.STORE),
+                    ownerOnly(scope, writer(PrivateXml::set)));
         }
     }
 

@@ -4,7 +4,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
@@ -46,7 +45,8 @@ final class PushEnableDisableHandler {
                 service,
                 Objects.requireNonNullElse(request.element().attribute("node"), ""),
                 form == null ? "" : XmlWriter.text(form, ""),
-                session.address().resource(), session.credential());
+                session.address().resource(),
+                session.credential());
         StanzaError refusal = refusal(registration);
         if (refusal != null) {
             request.refuse(refusal);
@@ -88,7 +88,8 @@ final class PushEnableDisableHandler {
 
     /** Returns the requesting session, or refuses the request and returns null. */
     private @Nullable ClientSession sender(IqRequest request) {
-        if (request.iq().from() instanceof FullJid from && services.localSession(from) instanceof ClientSession session) {
+        if (request.iq().from() instanceof FullJid from
+                && services.localSession(from) instanceof ClientSession session) {
             return session;
         }
         request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "only a client can change its push registrations"));

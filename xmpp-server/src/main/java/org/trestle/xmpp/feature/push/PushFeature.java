@@ -1,12 +1,13 @@
 package org.trestle.xmpp.feature.push;
 
-import org.trestle.cluster.api.Tables;
-import java.util.Map;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -46,8 +47,15 @@ public final class PushFeature implements Feature {
                 "enable",
                 NAMESPACE,
                 IqHandlerScope.ACCOUNT,
-                new AccountsOnlyIqHandler(services.accounts(), requests::enable));
-        context.iq(Iq.Type.SET, "disable", NAMESPACE, IqHandlerScope.ACCOUNT, requests::disable);
+                AccessRule.REGISTERED.costing(RequestCost.REPLICATED_WRITE),
+                requests::enable);
+        context.iq(
+                Iq.Type.SET,
+                "disable",
+                NAMESPACE,
+                IqHandlerScope.ACCOUNT,
+                AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE),
+                requests::disable);
         context.iqResponses(PushPublisher.ID_PREFIX, publisher::answered);
         context.wakeup(triggers);
         context.storedMessages().listen((account, message, offline) -> triggers.stored(account, message));
@@ -65,7 +73,9 @@ public final class PushFeature implements Feature {
     /** Returns the devices of an account that get notifications, each with the resource that it last used. */
     public static Map<String, String> devices(Tables tables, BareJid account) {
         Map<String, String> devices = new HashMap<>();
-        new PushRegistrationStore(tables).of(account).forEach(each -> devices.put(each.credential().device(), each.resource()));
+        new PushRegistrationStore(tables)
+                .of(account)
+                .forEach(each -> devices.put(each.credential().device(), each.resource()));
         return devices;
     }
 

@@ -1,9 +1,9 @@
 package org.trestle.xmpp.feature.push;
 
-import org.trestle.auth.accounts.LoginCredential;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 

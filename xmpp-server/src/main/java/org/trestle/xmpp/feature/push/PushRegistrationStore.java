@@ -1,8 +1,5 @@
 package org.trestle.xmpp.feature.push;
 
-import org.trestle.auth.accounts.LoginCredential;
-import org.trestle.xmpp.session.DeviceNames;
-import org.trestle.auth.accounts.CredentialRevocations;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +10,8 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.CredentialRevocations;
+import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -23,6 +22,7 @@ import org.trestle.xmpp.endpoint.ResumptionHooks;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.DeviceNames;
 
 /** Stores the push registrations of each account in one replicated row, oldest first. Thread-safe. */
 final class PushRegistrationStore {
@@ -75,7 +75,9 @@ final class PushRegistrationStore {
     }
 
     private List<PushRegistration> valid(@Nullable Row row) {
-        return row == null ? List.of() : without(decode(row), each -> revocations.isRevoked(row.key(), each.credential()));
+        return row == null
+                ? List.of()
+                : without(decode(row), each -> revocations.isRevoked(row.key(), each.credential()));
     }
 
     /**
@@ -156,14 +158,17 @@ final class PushRegistrationStore {
         return FORMAT.read(row.value(), in -> {
             List<PushRegistration> registrations = new ArrayList<>();
             for (int count = in.readUnsignedByte(); count > 0; count--) {
-                registrations.add(new PushRegistration(Jid.of(in.readUTF()), in.readUTF(), in.readUTF(), in.readUTF(), LoginCredential.UNRECORDED));
+                registrations.add(new PushRegistration(
+                        Jid.of(in.readUTF()), in.readUTF(), in.readUTF(), in.readUTF(), LoginCredential.UNRECORDED));
             }
             for (int i = 0; i < registrations.size(); i++) {
                 PushRegistration each = registrations.get(i);
                 LoginCredential credential = in.available() > 0
                         ? LoginCredential.decode(in.readUTF())
                         : LoginCredential.UNRECORDED.orDevice(DeviceNames.ofResource(row.key(), each.resource()));
-                registrations.set(i, new PushRegistration(each.service(), each.node(), each.options(), each.resource(), credential));
+                registrations.set(
+                        i,
+                        new PushRegistration(each.service(), each.node(), each.options(), each.resource(), credential));
             }
             return registrations;
         });

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.feature.register;
 
-import org.trestle.auth.accounts.LoginCredential;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -9,14 +8,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.AccountException;
-import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.auth.attempts.IpRateLimitKey;
 import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.KeyedRateLimiter;
 import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureContext.Stage;
@@ -60,6 +61,7 @@ public final class RegisterFeature implements Feature {
         context.preAuthIq(
                 "query",
                 NAMESPACE,
+                AccessRule.EVERYONE.costing(RequestCost.KEY_DERIVATION),
                 (domain, request, peer) -> isOpen(services)
                                 && !context.isReserved(domain)
                                 && !services.accounts().hasExternalSource(domain)
@@ -71,8 +73,20 @@ public final class RegisterFeature implements Feature {
                                         "only the operator of this server can create accounts"))));
         // A request without a recipient is addressed to the sender's own account.
         for (IqHandlerScope scope : List.of(IqHandlerScope.SERVER, IqHandlerScope.ACCOUNT)) {
-            context.iq(Iq.Type.GET, "query", NAMESPACE, scope, request -> show(services, request));
-            context.iq(Iq.Type.SET, "query", NAMESPACE, scope, request -> change(services, request));
+            context.iq(
+                    Iq.Type.GET,
+                    "query",
+                    NAMESPACE,
+                    scope,
+                    AccessRule.LOCAL.costing(RequestCost.MEMORY),
+                    request -> show(services, request));
+            context.iq(
+                    Iq.Type.SET,
+                    "query",
+                    NAMESPACE,
+                    scope,
+                    AccessRule.LOCAL.costing(RequestCost.KEY_DERIVATION),
+                    request -> change(services, request));
         }
     }
 
@@ -156,13 +170,15 @@ public final class RegisterFeature implements Feature {
         } else if (requester == null) {
             request.refuse(StanzaError.of(Condition.NOT_AUTHORIZED, "this session has ended; log in again"));
         } else {
-            services.accounts().changeOwnPassword(account.toString(), password, requester).whenComplete((done, failed) -> {
-                if (failed == null) {
-                    request.answer();
-                } else {
-                    request.refuse(toStanzaError(failed));
-                }
-            });
+            services.accounts()
+                    .changeOwnPassword(account.toString(), password, requester)
+                    .whenComplete((done, failed) -> {
+                        if (failed == null) {
+                            request.answer();
+                        } else {
+                            request.refuse(toStanzaError(failed));
+                        }
+                    });
         }
     }
 

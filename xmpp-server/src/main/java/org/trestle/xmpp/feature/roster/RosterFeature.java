@@ -1,6 +1,7 @@
 package org.trestle.xmpp.feature.roster;
 
-import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -33,13 +34,20 @@ public final class RosterFeature implements Feature {
         RosterLimits limits = RosterLimits.DEFAULT;
         RosterStore rosters = new RosterStore(services.cluster().tables(), limits, meters);
         RosterRequestHandler requests = new RosterRequestHandler(services, context.router(), rosters, limits, meters);
-        context.iq(Iq.Type.GET, "query", NAMESPACE, IqHandlerScope.ACCOUNT, requests::get);
+        context.iq(
+                Iq.Type.GET,
+                "query",
+                NAMESPACE,
+                IqHandlerScope.ACCOUNT,
+                AccessRule.LOCAL.costing(RequestCost.MEMORY),
+                requests::get);
         context.iq(
                 Iq.Type.SET,
                 "query",
                 NAMESPACE,
                 IqHandlerScope.ACCOUNT,
-                new AccountsOnlyIqHandler(services.accounts(), requests::set));
+                AccessRule.REGISTERED.costing(RequestCost.REPLICATED_WRITE),
+                requests::set);
         context.disco(NAMESPACE, IqHandlerScope.SERVER);
         context.rosters(account -> RosterRequestHandler.listed(rosters.of(account), null));
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> VERSIONING);

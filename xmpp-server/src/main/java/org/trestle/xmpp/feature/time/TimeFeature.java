@@ -1,6 +1,8 @@
 package org.trestle.xmpp.feature.time;
 
 import java.time.temporal.ChronoUnit;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.ImplementedSpecification;
@@ -25,6 +27,7 @@ public final class TimeFeature implements Feature {
                 "time",
                 NAMESPACE,
                 IqHandlerScope.SERVER,
+                AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
                 request -> request.answer(Element.of("time", NAMESPACE)
                         .child("tzo", "+00:00")
                         .child(

@@ -1,10 +1,10 @@
 package org.trestle.xmpp.feature.upload;
 
-import org.trestle.auth.accounts.LoginCredential;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -36,7 +36,8 @@ public final class UploadFeature implements Feature {
                 "upload",
                 NAMESPACE,
                 () -> describe(files.uploads()),
-                (request, account) -> requestSlot(files.uploads(), request, account, context.services().credentialOf(request)));
+                (request, account) -> requestSlot(
+                        files.uploads(), request, account, context.services().credentialOf(request)));
     }
 
     private static @Nullable DiscoInfo describe(FileTransferEndpoints.@Nullable Uploads uploads) {
@@ -52,11 +53,17 @@ public final class UploadFeature implements Feature {
     }
 
     private static void requestSlot(
-            FileTransferEndpoints.@Nullable Uploads uploads, IqRequest request, BareJid account, @Nullable LoginCredential credential) {
+            FileTransferEndpoints.@Nullable Uploads uploads,
+            IqRequest request,
+            BareJid account,
+            @Nullable LoginCredential credential) {
         Element element = request.element();
         String filename = element.attribute("filename");
         String size = String.valueOf(element.attribute("size")).strip();
-        if (uploads == null || credential == null || request.iq().type() != Iq.Type.GET || !element.is("request", NAMESPACE)) {
+        if (uploads == null
+                || credential == null
+                || request.iq().type() != Iq.Type.GET
+                || !element.is("request", NAMESPACE)) {
             request.refuse(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
         } else if (filename == null || filename.isEmpty() || !size.matches("\\+?0{0,20}[1-9][0-9]{0,30}")) {
             request.refuse(StanzaError.of(

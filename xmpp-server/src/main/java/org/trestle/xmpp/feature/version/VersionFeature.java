@@ -1,5 +1,7 @@
 package org.trestle.xmpp.feature.version;
 
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.ImplementedSpecification;
@@ -22,7 +24,13 @@ public final class VersionFeature implements Feature {
                 .child("name", context.product().name())
                 .child("version", context.product().version())
                 .build();
-        context.iq(Iq.Type.GET, "query", NAMESPACE, IqHandlerScope.SERVER, request -> request.answer(answer));
+        context.iq(
+                Iq.Type.GET,
+                "query",
+                NAMESPACE,
+                IqHandlerScope.SERVER,
+                AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
+                request -> request.answer(answer));
         context.disco(NAMESPACE, IqHandlerScope.SERVER);
     }
 }

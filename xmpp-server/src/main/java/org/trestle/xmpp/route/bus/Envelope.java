@@ -85,6 +85,9 @@ public record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, S
      * return through that service, because it would otherwise show the recipient's real address to the session.
      */
     public Stanza asSent() {
-        return source instanceof ClientSession session && session.address().bareJid().equals(stanza.from()) ? stanza.withFrom(session.address()) : stanza;
+        return source instanceof ClientSession session
+                        && session.address().bareJid().equals(stanza.from())
+                ? stanza.withFrom(session.address())
+                : stanza;
     }
 }

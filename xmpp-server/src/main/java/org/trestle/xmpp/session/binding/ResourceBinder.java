@@ -1,6 +1,5 @@
 package org.trestle.xmpp.session.binding;
 
-import org.trestle.xmpp.session.DeviceNames;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -17,6 +16,7 @@ import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.policy.ConflictPolicy;
 import org.trestle.xmpp.policy.SessionSettings;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.DeviceNames;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.session.SessionLifecycle;
 import org.trestle.xmpp.session.Sessions;

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.session.binding;
 
-import org.trestle.xmpp.stream.c2s.UnboundLogin;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.net.InetAddress;
 import java.util.List;
@@ -29,6 +28,7 @@ import org.trestle.xmpp.stream.c2s.BindResult;
 import org.trestle.xmpp.stream.c2s.ClientStreamBackend;
 import org.trestle.xmpp.stream.c2s.InlineBindOperations;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
+import org.trestle.xmpp.stream.c2s.UnboundLogin;
 import org.trestle.xmpp.xml.Element;
 
 /** The entry point for client streams: it supplies what their negotiation needs, and binds or resumes their sessions. Thread-safe. */

@@ -1,9 +1,9 @@
 package org.trestle.xmpp.stream.c2s;
 
-import org.trestle.auth.sasl.FastLogin;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.sasl.FastLogin;
 import org.trestle.auth.sasl.SaslStep;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.jid.BareJid;

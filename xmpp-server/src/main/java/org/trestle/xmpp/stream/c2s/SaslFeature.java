@@ -164,7 +164,7 @@ final class SaslFeature implements StreamFeature {
     }
 
     private void auth(Element element, SaslOffer offer) {
-        
+
         String mechanism = element.attribute("mechanism");
         this.mechanism = mechanism == null ? "" : mechanism;
         if (exchange != null) {

@@ -1,8 +1,8 @@
 package org.trestle.xmpp.stream.c2s;
 
-import org.trestle.xmpp.stream.StreamError;
-import org.trestle.auth.accounts.LoginCredential;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.xmpp.stream.StreamError;
 
 /** The login of a stream that has authenticated and has no session yet. It is watched for revocations until it is closed. */
 public interface UnboundLogin extends AutoCloseable {

@@ -19,6 +19,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.auth.accounts.Operator;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -36,6 +39,11 @@ final class AdminAuthenticatorTest {
 
     /** Serves {@code /private}, which returns the name of the authenticated caller. */
     private final class Private implements HttpRoute {
+        @Override
+        public HandlerPolicy policy() {
+            return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+        }
+
         @Override
         public boolean serves(String path) {
             return path.equals("/private");

@@ -1,6 +1,8 @@
 package org.trestle.xmpp.feature.calls.quality;
 
 import java.util.List;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.ImplementedSpecification;
@@ -25,6 +27,11 @@ public final class CallQualityFeature implements Feature {
     @Override
     public void install(FeatureContext context) {
         context.iq(
-                Iq.Type.SET, "report", NAMESPACE, IqHandlerScope.SERVER, new QualityReportHandler(context.services()));
+                Iq.Type.SET,
+                "report",
+                NAMESPACE,
+                IqHandlerScope.SERVER,
+                AccessRule.LOCAL.costing(RequestCost.MEMORY),
+                new QualityReportHandler(context.services()));
     }
 }

@@ -1,16 +1,14 @@
 package org.trestle.xmpp.feature.muc.protocol;
 
-import org.trestle.xmpp.endpoint.StanzaRouter;
-import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stanza.Stanza;
-import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.MucElements;
@@ -25,6 +23,8 @@ import org.trestle.xmpp.stanza.ElementFilter;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.SpoofedElementFilters;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
@@ -80,7 +80,8 @@ final class InviteAndAffiliationMessages {
     static @Nullable StanzaError send(StanzaRouter router, Stanza request, Endpoint sender, List<Message> messages) {
         StanzaError first = null;
         for (Message message : messages) {
-            StanzaError error = router.routeOnBehalfOf(RoomStanzaDispatcher.from(request), onBehalfOf(sender, message), null);
+            StanzaError error =
+                    router.routeOnBehalfOf(RoomStanzaDispatcher.from(request), onBehalfOf(sender, message), null);
             first = first == null ? error : first;
         }
         return first;

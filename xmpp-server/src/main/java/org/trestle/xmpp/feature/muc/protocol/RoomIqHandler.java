@@ -191,7 +191,8 @@ final class RoomIqHandler {
         if (OccupantVCardPepForwarder.isForAccount(iq) && receiver.jid().local() != null) {
             // Pass no source to the router. The account's reply is then routed back through the room, instead of being
             // delivered directly to the requester.
-            RoomException.ifPresent(router.routeOnBehalfOf(own.jid(), OccupantVCardPepForwarder.request(iq, live, own, receiver), null));
+            RoomException.ifPresent(router.routeOnBehalfOf(
+                    own.jid(), OccupantVCardPepForwarder.request(iq, live, own, receiver), null));
             return;
         }
         Iq passed = withoutReporter(iq).withFrom(live.occupantJid(own.nick())).withTo(receiver.jid());
@@ -211,7 +212,9 @@ final class RoomIqHandler {
                 .findFirst()
                 .orElse(null);
         if (requester != null && queried != null) {
-            Iq passed = conditionOnly(error).withFrom(live.occupantJid(queried.nick())).withTo(requester.jid());
+            Iq passed = conditionOnly(error)
+                    .withFrom(live.occupantJid(queried.nick()))
+                    .withTo(requester.jid());
             router.route(toRequester(passed, live.sessions(requester.nick())), null);
         }
     }

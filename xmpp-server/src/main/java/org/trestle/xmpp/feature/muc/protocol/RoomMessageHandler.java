@@ -184,13 +184,16 @@ final class RoomMessageHandler {
                 Element.of("x", MucElements.USER).build(),
                 OccupantIds.element(room.occupantId(sender)));
         for (Occupant each : receivers) {
-            RoomException.ifPresent(router.routeOnBehalfOf(sender.jid(), new Message(
+            RoomException.ifPresent(router.routeOnBehalfOf(
+                    sender.jid(),
+                    new Message(
                             message.type(),
                             each.jid(),
                             live.occupantJid(sender.nick()),
                             message.id(),
                             message.lang(),
-                            content), null));
+                            content),
+                    null));
         }
     }
 

@@ -21,7 +21,8 @@ public record PubSubEvent(
         Element content,
         Element brief,
         @Nullable Jid recipient,
-        long delayedMillis, @Nullable Jid publisher) {
+        long delayedMillis,
+        @Nullable Jid publisher) {
 
     /** Creates an event that is sent to all subscribers of the node and contains no item payloads. */
     public static PubSubEvent of(Jid service, PubSubNode node, Element content) {
@@ -46,13 +47,17 @@ public record PubSubEvent(
                         .build(),
                 content("items", node)
                         .child(item.element(PubSubNamespaces.EVENT, node, false))
-                        .build(), null, 0, item.publisher());
+                        .build(),
+                null,
+                0,
+                item.publisher());
     }
 
     /** Creates the event that sends the last published item to a new subscriber or resource (XEP-0060 6.1.7). */
     public static PubSubEvent lastItem(Jid service, PubSubNode node, PublishedItem item, Jid recipient) {
         PubSubEvent event = published(service, node, item);
-        return new PubSubEvent(service, node, event.content, event.brief, recipient, item.publishedMillis(), item.publisher());
+        return new PubSubEvent(
+                service, node, event.content, event.brief, recipient, item.publishedMillis(), item.publisher());
     }
 
     public PubSubEvent onlyTo(Jid only) {

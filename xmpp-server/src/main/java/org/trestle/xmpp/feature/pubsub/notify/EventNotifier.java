@@ -1,6 +1,5 @@
 package org.trestle.xmpp.feature.pubsub.notify;
 
-import java.util.Objects;
 import io.micrometer.core.instrument.Counter;
 import java.time.Instant;
 import java.util.IdentityHashMap;
@@ -8,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import org.trestle.cluster.api.Binding;
@@ -59,7 +59,10 @@ public final class EventNotifier {
             if (only != null) {
                 send(event, originator, Set.of(only));
             } else if (event.node().config().isOn(PubSubOption.DELIVER_NOTIFICATIONS)) {
-                send(event, originator, audiences.computeIfAbsent(event.node(), node -> recipients(event.service(), node, roster)));
+                send(
+                        event,
+                        originator,
+                        audiences.computeIfAbsent(event.node(), node -> recipients(event.service(), node, roster)));
             }
         }
     }

@@ -1,0 +1,39 @@
+package org.trestle.xmpp.feature;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.PrincipalClass;
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
+
+/** A service that receives only the stanzas of senders that its {@link AccessRule} admits. */
+record GuardedService(ServiceDomainStanzaHandler service, AccessRule rule, AccessGuard guard, StanzaRouter router)
+        implements ServiceDomainStanzaHandler {
+    @Override
+    public boolean serves(String domain) {
+        return service.serves(domain);
+    }
+
+    @Override
+    public boolean federates(String domain) {
+        return rule.admits(PrincipalClass.REMOTE) && service.federates(domain);
+    }
+
+    @Override
+    public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
+        StanzaError refusal = guard.refusal(rule, stanza);
+        if (refusal == null) {
+            service.handle(stanza, to, source);
+            return;
+        }
+        Stanza error = stanza instanceof Presence ? null : refusal.error(stanza);
+        if (error != null) {
+            router.route(error, null);
+        }
+    }
+}
