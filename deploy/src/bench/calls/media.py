@@ -1,7 +1,9 @@
 """A WebRTC connection with real ICE, DTLS and SRTP, which neither encodes nor decodes."""
 
 import asyncio
+import contextlib
 import re
+import socket
 import struct
 import time
 
@@ -20,6 +22,7 @@ CLOCK_RATES = (48_000, 90_000)
 PAYLOAD_HEADERS = (b"\x78", b"\x10\x10\x00\x00\x9d\x01\x2a\x40\x01\xb4\x00")
 # Ends every payload: the sender's number, the kind of media, and the time of sending.
 TRAILER = struct.Struct("!HBd")
+RECEIVE_BUFFER_BYTES = 4 << 20
 CERTIFICATE = RTCCertificate.generateCertificate()
 COPIED_TO_ANSWER = ("m=", "c=", "a=mid:", "a=rtcp-mux", "a=rtpmap:", "a=fmtp:", "a=rtcp-fb:", "a=extmap:")
 
@@ -53,6 +56,21 @@ class Connection(RTCDtlsTransport):
         await self.start(RTCDtlsParameters([RTCDtlsFingerprint("sha-256", value("fingerprint:sha-256 "))]))
         if self.state != "connected":
             raise ConnectionError(f"the connection to Janus is {self.state}")
+        for protocol in self.gatherer._connection._protocols:
+            udp = protocol.transport._sock
+            udp.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
+            asyncio.get_running_loop()._add_reader(udp.fileno(), self.drain, udp, protocol)
+
+    def drain(self, udp, protocol):
+        """Reads all waiting packets. aiortc would pass each through a queue and a task, which costs more than SRTP."""
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                data, address = udp.recvfrom(2048)
+                if data[0] < 128:  # STUN or DTLS (RFC 7983)
+                    protocol.datagram_received(data, address)
+                elif data[1] & 0x7F in PAYLOAD_TYPES:  # RTCP is ignored.
+                    packet = self._rx_srtp.unprotect(data)
+                    self.on_packet(*TRAILER.unpack_from(packet, len(packet) - TRAILER.size))
 
     def session_lines(self, mids):
         self.version += 1
@@ -95,7 +113,7 @@ class Connection(RTCDtlsTransport):
             await asyncio.sleep(max(0, due - time.monotonic()))
 
     async def _handle_rtp_data(self, data, arrival_time_ms):
-        self.on_packet(*TRAILER.unpack_from(data, len(data) - TRAILER.size))
+        """Discards the packets that arrive before `drain` takes over."""
 
     async def _handle_rtcp_data(self, data):
-        pass
+        """Discards them too."""
