@@ -16,6 +16,9 @@ import org.trestle.node.acme.HttpChallengeRoute;
 import org.trestle.node.backup.BackupCommands;
 import org.trestle.node.backup.BackupCreator;
 import org.trestle.node.backup.NodeSettingsAndKeyFiles;
+import org.trestle.node.backup.schedule.BackupScheduleCommands;
+import org.trestle.node.backup.schedule.BackupScheduleStore;
+import org.trestle.node.backup.schedule.BackupScheduler;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.Subsystem;
@@ -54,6 +57,8 @@ import org.trestle.node.turn.RelayRefusalCollector;
 import org.trestle.node.upload.UploadBackup;
 import org.trestle.node.upload.UploadCommands;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
+import org.trestle.node.upload.storage.BlockingAsyncAdapter;
+import org.trestle.node.upload.storage.S3BucketProvider;
 import org.trestle.node.web.WebServerSubsystem;
 import org.trestle.node.web.WebService;
 import org.trestle.node.web.join.BrowserFailoverHosts;
@@ -152,6 +157,7 @@ final class AdminInterfaceWiring {
     }
 
     private List<Subsystem> withCommands(SshAccessStore sshAccess, SshListenerStatus sshEndpoint) {
+        BackupCommands.Dependencies backup = backup();
         return NodeSubsystems.of(new NodeSubsystems.Dependencies(
                 cluster,
                 new MemberRemovalGuard(cluster, cluster, runtime.store, services.files.uploads::soleCopies),
@@ -177,7 +183,8 @@ final class AdminInterfaceWiring {
                 monitoring.diagnosis.portProbe(),
                 new BridgeSetupCommands.Parts(spaces, access.callBridges, config.data(), bridgeConfigWriter()),
                 new SshCommands.Dependencies(cluster, access.operators, sshAccess, sshEndpoint),
-                backup(),
+                backup,
+                backupSchedule(backup.snapshots()),
                 new StoreCommands(cluster, runtime.store, services.files.uploads::countDamagedCopies),
                 new PostgresCommands(cluster, new PostgresAdministration(runtime.store, cluster)),
                 new MigrationDependencies(cluster, access.accounts, settings, runtime.store, timers, runtime.random),
@@ -227,7 +234,7 @@ final class AdminInterfaceWiring {
                 services.changes::current,
                 services.queryExecutor,
                 timers::now);
-        snapshots.add(new StoreBackup(runtime.store));
+        snapshots.add(new StoreBackup(cluster, runtime.store));
         snapshots.add(new UploadBackup(services.files.uploads));
         return new BackupCommands.Dependencies(
                 cluster,
@@ -237,7 +244,22 @@ final class AdminInterfaceWiring {
                 services.xmpp,
                 services.turn,
                 services.changes,
-                account -> access.accounts.status(account).expiry() != null);
+                access.accounts,
+                access.deletedNames);
+    }
+
+    private BackupScheduleCommands backupSchedule(BackupCreator creator) {
+        return new BackupScheduleCommands(
+                new BackupScheduler(new BackupScheduler.Dependencies(
+                        cluster,
+                        config.node().name(),
+                        config.data(),
+                        creator,
+                        S3BucketProvider::connectToS3,
+                        timers,
+                        BlockingAsyncAdapter.newExecutor("scheduled-backup", 1),
+                        runtime.metrics)),
+                services.queryExecutor);
     }
 
     private SupportCommands.Dependencies support() {
@@ -261,9 +283,11 @@ final class AdminInterfaceWiring {
                         services.externalRelays,
                         options.turn(),
                         options.alarms().webhook(),
-                        () -> Stream.concat(
-                                        new UploadSettingsStore(cluster.tables()).secrets().stream(),
-                                        PostgresSettings.secrets(cluster.tables()).stream())
+                        () -> Stream.of(
+                                        new UploadSettingsStore(cluster.tables()).secrets(),
+                                        PostgresSettings.secrets(cluster.tables()),
+                                        new BackupScheduleStore(cluster.tables()).secrets())
+                                .flatMap(List::stream)
                                 .toList()),
                 access.callBridges,
                 services.queryExecutor,

@@ -8,6 +8,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.PasswordStore;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
@@ -36,6 +37,7 @@ final class NodeAuthentication {
     final ClusterKey clusterKey;
     final ReplicatedAccountStore accounts;
     final LdapService ldap;
+    final DeletedAccountTombstones deletedNames;
     final OperatorAccountStore operators;
     final PasswordStore passwords;
     final ReplicatedCallBridgeStore callBridges;
@@ -56,6 +58,7 @@ final class NodeAuthentication {
         TombstoneCleanupTask cleanup =
                 new TombstoneCleanupTask(cluster, runtime.store, timers, cleaner, runtime.metrics);
         started.add("cleanup of deleted accounts", cleanup);
+        deletedNames = cleanup.names();
         accounts = new ReplicatedAccountStore(
                 cluster.tables(),
                 derivation,

@@ -4,6 +4,8 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.time.Timers;
+import org.trestle.node.backup.UnfinishedRestoreAlarms;
+import org.trestle.node.backup.schedule.BackupAgeAlarm;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
 import org.trestle.node.diagnostics.alarms.AlarmTracker;
@@ -97,6 +99,8 @@ final class NodeMonitoring {
                                 config.node().name(), services.xmpp::enabled, services.turn::startFailure),
                         new StoreAlarms(config.node().name(), runtime.store),
                         PostgresCommands.alarms(config.node().name(), runtime.database),
+                        new UnfinishedRestoreAlarms(cluster, timers::now),
+                        new BackupAgeAlarm(cluster.tables(), timers::now),
                         new DrainAlarms(cluster),
                         services.files.diagnostics,
                         new MeetingSpaceAlarms(cluster, timers::now, runtime.random, runtime.metrics),

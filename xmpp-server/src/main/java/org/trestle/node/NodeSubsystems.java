@@ -11,6 +11,7 @@ import org.trestle.cluster.api.Membership;
 import org.trestle.node.acme.AcmeAdminOperations;
 import org.trestle.node.acme.AcmeCommands;
 import org.trestle.node.backup.BackupCommands;
+import org.trestle.node.backup.schedule.BackupScheduleCommands;
 import org.trestle.node.cluster.ClusterCommands;
 import org.trestle.node.cluster.ClusterConfig;
 import org.trestle.node.config.NodeConfig;
@@ -112,6 +113,7 @@ final class NodeSubsystems {
             BridgeSetupCommands.Parts spaces,
             SshCommands.Dependencies ssh,
             BackupCommands.Dependencies backup,
+            BackupScheduleCommands backupSchedule,
             StoreCommands store,
             PostgresCommands postgres,
             MigrationDependencies migration,
@@ -187,6 +189,7 @@ final class NodeSubsystems {
                 new ProbeCommands(dependencies.callBridges(), dependencies.probe(), dependencies.portProbe()),
                 dependencies.federation(),
                 new BackupCommands(dependencies.backup()),
+                dependencies.backupSchedule(),
                 dependencies.store(),
                 dependencies.postgres(),
                 new MigrationCommands(dependencies.migration()),
@@ -252,6 +255,7 @@ final class NodeSubsystems {
         all.addAll(ProbeCommands.definitions());
         all.addAll(FederationSubsystem.definitions());
         all.addAll(BackupCommands.definitions());
+        all.addAll(BackupScheduleCommands.definitions());
         all.addAll(StoreCommands.definitions());
         all.addAll(PostgresCommands.definitions());
         all.addAll(MigrationCommands.definitions());

@@ -19,6 +19,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
@@ -378,7 +379,9 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                         this,
                         turn,
                         changes,
-                        account -> accounts.status(account).expiry() != null),
+                        accounts,
+                        new DeletedAccountTombstones(tables)),
+                FakeBackupSchedule.commands(cluster(), snapshots, data),
                 FakeStore.commands(cluster(), clusterOf(second)),
                 new PostgresCommands(cluster(), new FakePostgresControl()),
                 new MigrationDependencies(
@@ -456,6 +459,10 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 (account, vcard) -> CompletableFuture.completedFuture(null),
                 new FrozenTimers(),
                 new io.micrometer.core.instrument.simple.SimpleMeterRegistry());
+    }
+
+    BackupCreator backups() {
+        return snapshots;
     }
 
     Accounts accounts() {

@@ -39,6 +39,7 @@ final class ReferencePagesTest {
 
                 Every command accepts `--json` (print the result as one JSON object), `--node DIR` (select the node by its data directory)
                 and `--help`. The exit status is 0 on success and 1 on failure; with `--check`, 2 means that the node does not serve clients.
+                A `backup` command exits with 3 if it has done its work except for the items that it lists as missing.
                 An operator account with the role `audit` may run only the read-only commands, and may not use `--show-secrets`.
                 """);
         for (String program : commands.stream()

@@ -23,6 +23,13 @@ public final class TableCatalog {
             Map.entry(".public-names", LIVE_STATE),
             Map.entry("alarms-told", LIVE_STATE),
             Map.entry(".migrations", DURABLE_STATE),
+            // The progress of a restore, and the accounts and rooms whose stored data a rollback has yet to restore.
+            Map.entry(".restore", LIVE_STATE),
+            Map.entry("of-account.restoring", LIVE_STATE),
+            Map.entry("of-room.restoring", LIVE_STATE),
+            // The schedule of backups is not backed up, because a restored cluster must not delete the backups of the
+            // original one.
+            Map.entry("backup-schedule", LIVE_STATE),
             Map.entry("settings", CONFIGURATION),
             Map.entry("store-limits", CONFIGURATION),
             // This table holds the connection settings of the external database in which records (bulk data) are

@@ -34,8 +34,13 @@ record BackupCheckResult(BackupSummary summary, long heap) {
                     OutputSchema.list(MEMBER),
                     checked -> checked.contents().members())
             .optional("Caution", "caution", OutputSchema.TEXT, BackupCheckResult::caution)
+            .optional(
+                    "Missing",
+                    "missing",
+                    OutputSchema.column(OutputSchema.TEXT),
+                    checked -> MissingItems.orNull(checked.summary.missing()))
             .with("Result", "result", OutputSchema.TEXT, BackupCheckResult::result)
-            .exit(checked -> checked.fits() ? 0 : 1);
+            .exit(checked -> checked.fits() ? MissingItems.exitCode(checked.summary.missing()) : 1);
 
     private BackupManifest contents() {
         return summary.contents();
@@ -70,7 +75,7 @@ record BackupCheckResult(BackupSummary summary, long heap) {
 
     private String result() {
         return fits()
-                ? "intact; this node can load it"
+                ? "intact" + (summary.missing().isEmpty() ? "" : ", but incomplete") + "; this node can load it"
                 : "intact, but it needs " + ReplicatedStateMemoryUsage.mebibytes(summary.memory())
                         + " of memory, which exceeds this node's limit; start the node with TRESTLE_JAVA_OPTS=-Xmx"
                         + (StateHeapEstimator.heapFor(summary.memory()) >> 20) + "m or more";

@@ -1,17 +1,15 @@
 package org.trestle.node.backup;
 
-import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.CommandFileResult;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DataLossGuard;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Subsystem;
 import org.trestle.node.settings.LocalNodeSettingsManager;
@@ -22,10 +20,8 @@ import org.trestle.node.xmpp.XmppAdminOperations;
 
 /** The {@code backup} commands, which save the whole cluster in one encrypted file and restore it. */
 public final class BackupCommands implements Subsystem {
-    static final String FORCE = "--force";
-
-    /** The minimum passphrase length. An attacker who obtains the file can guess without a rate limit. */
-    private static final int MIN_PASSPHRASE_CHARS = 8;
+    /** The option that adds the content of the files in an S3 bucket to a backup. */
+    public static final String INCLUDE_BUCKET = "--include-bucket";
 
     private final Dependencies dependencies;
 
@@ -33,7 +29,6 @@ public final class BackupCommands implements Subsystem {
      * The dependencies of the backup commands.
      *
      * @param own this node's local files
-     * @param guests tests whether an account is a guest account, which expires automatically
      */
     public record Dependencies(
             Cluster cluster,
@@ -43,7 +38,8 @@ public final class BackupCommands implements Subsystem {
             XmppAdminOperations xmpp,
             TurnAdminOperations turn,
             LocalNodeSettingsManager changes,
-            Predicate<String> guests) {}
+            Accounts accounts,
+            DeletedAccountTombstones deletedNames) {}
 
     public BackupCommands(Dependencies dependencies) {
         this.dependencies = dependencies;
@@ -63,36 +59,37 @@ public final class BackupCommands implements Subsystem {
         return List.of(
                 CommandDefinition.change(
                         "backup snapshot",
-                        "<name> [--password-file FILE] [--force]",
+                        "<name> [--password-file FILE] [--include-bucket] [--force]",
                         "writes a backup of the whole cluster to the encrypted file <name>.bak",
-                        CommandFileResult.FIELDS,
+                        BackupCommandResult.FIELDS,
                         BackupCommands::snapshot),
                 checkDefinition(),
                 CommandDefinition.change(
                         "backup rollback",
                         "<backup-file> [--password-file FILE] [--force]",
                         "rolls the running cluster back to a backup; without --force it only shows what would change",
-                        CommandFileResult.FIELDS,
+                        BackupCommandResult.FIELDS,
                         BackupCommands::rollback),
                 CommandDefinition.change(
                         "backup restore",
-                        "<backup-file> [<address>] [<token>] [--as NODE] [--password-file FILE] [--drop-data]",
+                        "<backup-file> [<address>] [<token>] [--as NODE] [--password-file FILE] [--drop-data] [--force]",
                         "restores a backup as a new cluster; with an address and a token, this node joins that cluster",
                         RestoreResult.FIELDS,
                         BackupCommands::restore));
     }
 
-    private CommandFileResult rollback(ConsoleRequest request) throws ConsoleException, IOException {
-        return new RollbackProcedure(dependencies.cluster(), dependencies.snapshots(), dependencies.guests())
+    private BackupCommandResult rollback(ConsoleRequest request) throws ConsoleException, IOException {
+        return new RollbackProcedure(
+                        dependencies.cluster(),
+                        dependencies.snapshots(),
+                        dependencies.accounts(),
+                        dependencies.deletedNames())
                 .run(request);
     }
 
     private RestoreResult restore(ConsoleRequest request) throws ConsoleException, IOException {
         return new RestoreProcedure(
-                        dependencies.cluster(),
-                        dependencies.membership(),
-                        dependencies.own(),
-                        dependencies.snapshots().sections())
+                        dependencies.cluster(), dependencies.membership(), dependencies.own(), dependencies.snapshots())
                 .run(
                         request,
                         new NodeFilesRestorer(
@@ -125,36 +122,18 @@ public final class BackupCommands implements Subsystem {
                 BackupFile.open(request).summary(), Runtime.getRuntime().maxMemory());
     }
 
-    private CommandFileResult snapshot(ConsoleRequest request) throws ConsoleException, IOException {
+    private BackupCommandResult snapshot(ConsoleRequest request) throws ConsoleException, IOException {
         String name = request.argument(0);
         AtomicFileOutputStream file = request.terminal()
-                .create(name.endsWith(BackupFile.EXTENSION) ? name : name + BackupFile.EXTENSION, request.has(FORCE));
-        String passphrase = request.secret(BackupFile.PASSPHRASE_OPTION, "passphrase for the backup", true);
-        if (passphrase.codePointCount(0, passphrase.length()) < MIN_PASSPHRASE_CHARS) {
-            throw new ConsoleException("the passphrase must have at least " + MIN_PASSPHRASE_CHARS
-                    + " characters, because anyone who obtains the file can try unlimited guesses");
-        }
+                .create(
+                        name.endsWith(BackupFile.EXTENSION) ? name : name + BackupFile.EXTENSION,
+                        request.has(DataLossGuard.FORCE));
+        String passphrase = BackupCreator.checkPassphrase(
+                request.secret(BackupFile.PASSPHRASE_OPTION, "passphrase for the backup", true));
         ReadBarrier.await(dependencies.cluster(), request);
-        OutputStream out = new BufferedOutputStream(file, BackupCipher.BLOCK_BYTES);
-        BackupSummary summary = dependencies
-                .snapshots()
-                .write(out, BackupCipher.of(passphrase, dependencies.snapshots().random()));
-        out.flush();
-        String place = file.finish();
-        BackupManifest contents = summary.contents();
-        int nodes = contents.members().size();
-        List<String> lines = new ArrayList<>();
-        lines.add(CommandFileResult.name(place) + " contains the whole cluster: "
-                + (nodes == 1 ? "one node" : nodes + " nodes") + ", " + summary.describe());
-        contents.members().stream()
-                .filter(member -> member.files() == null)
-                .forEach(member -> lines.add(
-                        "it lacks the certificate and the settings of " + member.name() + ", which did not respond"));
-        if (!contents.caution().isEmpty()) {
-            lines.add("it was " + contents.caution());
-        }
-        lines.add("the file cannot be opened without the passphrase, so store that separately; verify "
-                + "the file with \"backup check\"");
-        return new CommandFileResult(lines, place);
+        BackupCreator.Written written = dependencies.snapshots().write(file, passphrase, request.has(INCLUDE_BUCKET));
+        return written.result(
+                file.finish(),
+                "the file cannot be opened without the passphrase, so store that separately; verify the file with \"backup check\"");
     }
 }

@@ -1,6 +1,9 @@
 package org.trestle.node.backup;
 
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.security.SecureRandom;
@@ -14,11 +17,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandFileResult;
 import org.trestle.node.console.DurationText;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.sessions.ClusterQuery;
@@ -37,6 +42,9 @@ public final class BackupCreator {
     private static final String FILES = "backup-files";
 
     private static final String NO_FILES = "";
+
+    /** The minimum passphrase length. An attacker who obtains the file can guess without a rate limit. */
+    private static final int MIN_PASSPHRASE_CHARS = 8;
 
     private final Cluster cluster;
     private final ClusterQuery query;
@@ -106,8 +114,62 @@ public final class BackupCreator {
         return Await.done(query.query(FILES, NO_FILES), Await.CHANGE_TIMEOUT).unresponsive();
     }
 
-    /** Writes a complete backup and returns its summary. */
-    BackupSummary write(OutputStream to, BackupCipher cipher) throws ConsoleException, IOException {
+    /**
+     * What a new backup contains.
+     *
+     * @param lines the messages for the operator. The first one continues a sentence that begins with the file's name
+     * @param missing a description of each item that could not be read
+     */
+    public record Written(List<String> lines, List<String> missing) {
+        /** Returns the result of a command that has written this backup to {@code place}. */
+        public BackupCommandResult result(String place, String lastLine) {
+            List<String> all = new ArrayList<>(lines);
+            all.set(0, CommandFileResult.name(place) + " " + lines.get(0));
+            all.add(lastLine);
+            return new BackupCommandResult(all, place, missing);
+        }
+    }
+
+    /** Refuses a passphrase that is too short for a new backup. */
+    public static String checkPassphrase(String passphrase) throws ConsoleException {
+        if (passphrase.codePointCount(0, passphrase.length()) < MIN_PASSPHRASE_CHARS) {
+            throw new ConsoleException("the passphrase must have at least " + MIN_PASSPHRASE_CHARS
+                    + " characters, because anyone who obtains the file can try unlimited guesses");
+        }
+        return passphrase;
+    }
+
+    /** Reads a backup to its end, and throws an {@link IOException} unless every block is intact. */
+    public static void verify(InputStream backup, String passphrase) throws IOException {
+        BackupReader reader = new BackupReader(backup, BackupCipher.read(new DataInputStream(backup), passphrase));
+        String section;
+        do {
+            section = reader.nextSection();
+        } while (!section.isEmpty());
+    }
+
+    /** Writes a backup, and flushes the stream. {@code includesS3} adds the content of the files in an S3 bucket. */
+    public Written write(OutputStream to, String passphrase, boolean includesS3) throws ConsoleException, IOException {
+        BackupSummary summary = write(to, BackupCipher.of(passphrase, random), owner -> includesS3);
+        BackupManifest contents = summary.contents();
+        int nodes = contents.members().size();
+        List<String> lines = new ArrayList<>();
+        lines.add("contains the "
+                + (summary.missing().isEmpty() ? "whole cluster: " : "cluster without the missing items: ")
+                + (nodes == 1 ? "one node" : nodes + " nodes") + ", " + summary.describe());
+        contents.members().stream()
+                .filter(member -> member.files() == null)
+                .forEach(member -> lines.add(
+                        "it lacks the certificate and the settings of " + member.name() + ", which did not respond"));
+        if (!contents.caution().isEmpty()) {
+            lines.add("it was " + contents.caution());
+        }
+        return new Written(lines, summary.missing());
+    }
+
+    /** Writes a backup, flushes the stream, and returns the backup's summary. */
+    BackupSummary write(OutputStream to, BackupCipher cipher, Predicate<String> includesS3)
+            throws ConsoleException, IOException {
         TablesSnapshot tables = cluster.tables().image();
         BackupManifest contents = new BackupManifest(
                 clock.instant(),
@@ -116,14 +178,15 @@ public final class BackupCreator {
                 caution(),
                 cluster.status().clustered(),
                 members());
-        Map<String, Long> items = BackupWriter.write(
-                to,
+        OutputStream out = new BufferedOutputStream(to, BackupCipher.BLOCK_BYTES);
+        BackupSummary summary = BackupWriter.write(
+                out,
                 cipher,
                 contents,
-                tables,
                 sections.withData(),
-                BackupSections.savedOwners(tables, cluster.tables()));
-        return BackupSummary.of(contents, tables, items);
+                new BackupSection.Selection(tables, BackupSections.savedOwners(tables, cluster.tables()), includesS3));
+        out.flush();
+        return summary;
     }
 
     private List<BackupManifest.Member> members() throws ConsoleException {

@@ -21,8 +21,8 @@ import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
 /**
  * Computes the writes that make the replicated tables equal to a backup. The tables and the backup are each read once,
- * in the same order, so they need not fit in memory. Only the rooms, and the names of the accounts that are missing
- * from the backup, are held in memory.
+ * in the same order, so they need not fit in memory. Only the rooms, and the names of the accounts that only
+ * one side has, are held in memory.
  */
 final class BackupDiff {
     private final TablesSnapshot now;
@@ -32,6 +32,9 @@ final class BackupDiff {
 
     /** The accounts that are absent from the backup and are deleted. */
     private final Set<String> deletedAccounts = new HashSet<>();
+
+    /** The accounts that a rollback brings back. They get exactly their saved rows. */
+    private final Set<String> restoredAccounts = new HashSet<>();
 
     /** The guest accounts that are absent from the backup but are kept. */
     private final Set<String> keptAccounts = new HashSet<>();
@@ -127,7 +130,9 @@ final class BackupDiff {
                 added(saved);
                 continue;
             }
-            if (!Arrays.equals(here.value(), saved.value()) && !isPreserved(saved.table())) {
+            if (!Arrays.equals(here.value(), saved.value())
+                    && (!isPreserved(saved.table())
+                            || restoredAccounts.contains(BackupTables.owner(saved.table(), saved.key())))) {
                 put(saved);
             }
             here = next(rows);
@@ -151,7 +156,8 @@ final class BackupDiff {
         if (row.table().equals(BackupTables.ACCOUNTS)) {
             (running && guests.test(owner) ? keptAccounts : deletedAccounts).add(owner);
         }
-        if (!keptAccounts.contains(owner) && (!isPreserved(row.table()) || deletedAccounts.contains(owner))) {
+        if (!keptAccounts.contains(owner)
+                && (!isPreserved(row.table()) || deletedAccounts.contains(owner) || restoredAccounts.contains(owner))) {
             sink.accept(new Change.Op(row.table(), row.key(), new byte[0], true, Change.ANY));
             if (running && BackupTables.holdsNames(row.table())) {
                 sink.accept(DeletedAccountTombstones.tombstone(row.key()));
@@ -162,6 +168,9 @@ final class BackupDiff {
     /** Handles a row that exists only in the backup. */
     private void added(Row saved) throws ConsoleException, IOException {
         String owner = BackupTables.owner(saved);
+        if (running && saved.table().equals(BackupTables.ACCOUNTS)) {
+            restoredAccounts.add(owner);
+        }
         if (!isPreserved(saved.table()) || (!owner.isEmpty() && now.get(BackupTables.ACCOUNTS, owner) == null)) {
             put(saved);
         }

@@ -79,6 +79,15 @@ final class BackupFile {
         return new ConsoleException(name + " cannot be used: " + cause.getMessage() + ". Nothing was changed", cause);
     }
 
+    /** Returns the error for a command that has failed after its first change. */
+    static ConsoleException unfinished(String command, ConsoleException cause) {
+        return new ConsoleException(
+                cause.category(),
+                String.valueOf(cause.getMessage()).replace(". Nothing was changed", "") + ". The " + command
+                        + " is unfinished; repeat the command to continue it",
+                cause);
+    }
+
     BackupSummary summary() {
         return summary;
     }

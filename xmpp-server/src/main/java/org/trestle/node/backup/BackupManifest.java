@@ -75,6 +75,11 @@ record BackupManifest(
         members = List.copyOf(members);
     }
 
+    /** Returns a text that tells this backup from others. It begins with the time of the backup and a slash. */
+    String id() {
+        return BackupCheckResult.time(createdAt) + "/" + createdAt.toEpochMilli() % 1000 + "/" + index;
+    }
+
     void write(DataOutputStream out) throws IOException {
         out.writeLong(createdAt.toEpochMilli());
         out.writeUTF(version);

@@ -1,8 +1,14 @@
 package org.trestle.node.backup;
 
 import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.TablesSnapshot;
+import org.trestle.node.console.DataLoss;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -19,6 +25,15 @@ public interface BackupSection {
      * @param items the number of items in this entry, for the totals that are shown to operators
      */
     record Entry(String owner, int items, byte[] content) {}
+
+    /**
+     * Selects the data that a backup contains.
+     *
+     * @param tables the tables that the backup contains
+     * @param isSaved whether the data of an owner, such as an account or a room, is included
+     * @param includesS3 whether the backup also contains an owner's content that is in an S3 bucket
+     */
+    record Selection(TablesSnapshot tables, Predicate<String> isSaved, Predicate<String> includesS3) {}
 
     /** Writes an entry to the backup. */
     interface EntryWriter {
@@ -46,19 +61,46 @@ public interface BackupSection {
     boolean isEmpty() throws ConsoleException;
 
     /**
-     * Writes this section's data to a backup. Data is included only if {@code isSaved} accepts the name of its owner,
-     * such as an account or a room.
+     * Writes the selected data to a backup. Returns a description of each item that could not be read, and that the
+     * backup therefore lacks.
      */
-    void save(Predicate<String> isSaved, EntryWriter out) throws IOException, ConsoleException;
+    List<String> save(Selection selection, EntryWriter out) throws IOException, ConsoleException;
 
     /** Deletes all of this section's data on a standalone node, in preparation for restoring a backup. */
     void clear() throws ConsoleException;
 
     /**
-     * Restores this section's data from the entries of a backup. Called after the replicated tables have been restored.
-     * During a rollback, it receives only the entries of the accounts and rooms that the rollback has recreated.
+     * Restores this section's data after the replicated tables have been restored, and verifies the result. Data that
+     * is present already is left unchanged, so a call can continue an interrupted one.
+     *
+     * @param in the entries of {@code owners}; there may be none
+     * @param owners the accounts and rooms whose data is restored
+     * @return a description of each item that the cluster still lacks
      */
-    void restore(EntryReader in) throws IOException, ConsoleException;
+    List<String> restore(EntryReader in, Predicate<String> owners) throws IOException, ConsoleException;
+
+    /** Prepares a cluster that was restored completely for new data, and returns the messages for the operator. */
+    default List<String> finishRestore() throws ConsoleException {
+        return List.of();
+    }
+
+    /** Returns whether the cluster lacks data that a joining node may be able to restore from the backup. */
+    default boolean needsRestoreOnJoin() {
+        return false;
+    }
+
+    /** Returns the amount of data of these owners, or of all owners if {@code owners} is null. */
+    DataLoss dataOf(@Nullable Set<String> owners) throws ConsoleException;
+
+    /** Returns the data that would be deleted because a rollback changes a setting, such as a retention period. */
+    default DataLoss lossFromSetting(Change.Op write) throws ConsoleException {
+        return DataLoss.NONE;
+    }
+
+    /** Returns those of {@code accounts} that are known to have been deleted at some moment after {@code time}. */
+    default Set<String> deletedSince(Instant time, Set<String> accounts) throws ConsoleException {
+        return Set.of();
+    }
 
     /**
      * Deletes this section's data for a room that a rollback has removed. Accounts need no such method, because the

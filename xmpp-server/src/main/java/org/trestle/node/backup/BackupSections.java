@@ -1,16 +1,21 @@
 package org.trestle.node.backup;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.AccountIdentity;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
+import org.trestle.node.console.DataLoss;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
@@ -36,14 +41,20 @@ final class BackupSections {
      * Returns a filter that selects the accounts and rooms whose bulk data is saved in a backup.
      *
      * <p>The filter excludes temporary rooms, as well as accounts and rooms that were created after the snapshot of the
-     * tables. A restore does not recreate them, so their data could pass to a user who later takes the same name.
+     * tables, even if the snapshot has an earlier account of the same name. A restore does not recreate them, so their
+     * data could pass to another user.
      */
     static Predicate<String> savedOwners(TablesSnapshot saved, Tables current) {
         Set<String> rooms = new HashSet<>();
         RoomBackup.rowsToSave(saved, RoomBackup.ROOMS).forEachRemaining(row -> rooms.add(row.key()));
-        return owner -> rooms.contains(owner)
-                || saved.get(BackupTables.ACCOUNTS, owner) != null
-                || !(exists(saved, owner) || exists(current.image(), owner));
+        return owner -> {
+            Row account = saved.get(BackupTables.ACCOUNTS, owner);
+            if (account != null) {
+                Row now = current.get(BackupTables.ACCOUNTS, owner);
+                return now == null || !AccountIdentity.hasEnded(account, now);
+            }
+            return rooms.contains(owner) || !(exists(saved, owner) || exists(current.image(), owner));
+        };
     }
 
     private static boolean exists(TablesSnapshot tables, String owner) {
@@ -66,50 +77,90 @@ final class BackupSections {
         }
     }
 
-    /**
-     * Updates the bulk data, such as archives, after a rollback has changed the tables from {@code before} to
-     * {@code after}. It deletes the data of removed rooms, and restores the data of the accounts and rooms that the
-     * rollback has recreated.
-     */
-    void rollBack(BackupFile file, TablesSnapshot before, TablesSnapshot after) throws ConsoleException, IOException {
-        for (Iterator<Row> rooms = before.rows(RoomBackup.ROOMS); rooms.hasNext(); ) {
-            String room = rooms.next().key();
-            if (!exists(after, room)) {
-                for (BackupSection section : sections) {
-                    section.deleteRoom(room);
-                }
+    /** Returns the amount of data of these owners, or of all owners if {@code owners} is null. */
+    DataLoss dataOf(@Nullable Set<String> owners) throws ConsoleException {
+        DataLoss data = DataLoss.NONE;
+        for (BackupSection section : sections) {
+            data = data.and(section.dataOf(owners));
+        }
+        return data;
+    }
+
+    DataLoss lossFromSettings(List<Change.Op> writes) throws ConsoleException {
+        DataLoss loss = DataLoss.NONE;
+        for (BackupSection section : sections) {
+            for (Change.Op write : writes) {
+                loss = loss.and(section.lossFromSetting(write));
             }
         }
-        restore(file, owner -> isBroughtBack(owner, before, after));
+        return loss;
     }
 
-    private static boolean isBroughtBack(String owner, TablesSnapshot before, TablesSnapshot after) {
-        Row former = before.get(RoomBackup.ROOMS, owner);
-        Row room = after.get(RoomBackup.ROOMS, owner);
-        return (former != null && room != null)
-                ? !RoomBackup.isSameRoom(former, room)
-                : !exists(before, owner) && exists(after, owner);
-    }
-
-    void restore(BackupFile file, Predicate<String> owners) throws ConsoleException, IOException {
-        if (file.summary().sections().isEmpty()) {
-            return;
+    Set<String> deletedSince(Instant time, Set<String> accounts) throws ConsoleException {
+        Set<String> deleted = new TreeSet<>();
+        for (BackupSection section : sections) {
+            deleted.addAll(section.deletedSince(time, accounts));
         }
-        file.read(backup -> {
-            for (String name = backup.nextSection(); !name.isEmpty(); name = backup.nextSection()) {
-                for (BackupSection section : sections) {
-                    if (section.name().equals(name)) {
-                        section.restore(() -> {
-                            BackupSection.Entry entry = backup.nextEntry();
-                            while (entry != null && !owners.test(entry.owner())) {
-                                entry = backup.nextEntry();
-                            }
-                            return entry;
-                        });
+        return deleted;
+    }
+
+    void deleteRoom(String room) throws ConsoleException {
+        for (BackupSection section : sections) {
+            section.deleteRoom(room);
+        }
+    }
+
+    /** Restores and verifies the data of the given owners, and returns the items that the cluster still lacks. */
+    List<String> restore(BackupFile file, Predicate<String> owners) throws ConsoleException, IOException {
+        return restore(file, sections, owners);
+    }
+
+    /** Restores the data that the nodes which were restored before this one had no space for. */
+    List<String> restoreOnJoin(BackupFile file) throws ConsoleException, IOException {
+        return restore(
+                file,
+                sections.stream().filter(BackupSection::needsRestoreOnJoin).toList(),
+                owner -> true);
+    }
+
+    private static List<String> restore(BackupFile file, List<BackupSection> wanted, Predicate<String> owners)
+            throws ConsoleException, IOException {
+        List<String> missing = new ArrayList<>();
+        List<BackupSection> left = new ArrayList<>(wanted);
+        if (wanted.stream().anyMatch(section -> file.summary().sections().containsKey(section.name()))) {
+            file.read(backup -> {
+                for (String name = backup.nextSection(); !name.isEmpty(); name = backup.nextSection()) {
+                    for (BackupSection section : wanted) {
+                        if (section.name().equals(name)) {
+                            left.remove(section);
+                            missing.addAll(section.restore(() -> nextEntry(backup, owners), owners));
+                        }
                     }
                 }
-            }
-            return true;
-        });
+                return true;
+            });
+        }
+        // The tables may refer to data that the backup has no entries for, such as files in S3.
+        for (BackupSection section : left) {
+            missing.addAll(section.restore(() -> null, owners));
+        }
+        return missing;
+    }
+
+    private static BackupSection.@Nullable Entry nextEntry(BackupReader backup, Predicate<String> owners)
+            throws IOException {
+        BackupSection.Entry entry = backup.nextEntry();
+        while (entry != null && !owners.test(entry.owner())) {
+            entry = backup.nextEntry();
+        }
+        return entry;
+    }
+
+    List<String> finishRestore() throws ConsoleException {
+        List<String> messages = new ArrayList<>();
+        for (BackupSection section : sections) {
+            messages.addAll(section.finishRestore());
+        }
+        return messages;
     }
 }

@@ -1,10 +1,13 @@
 package org.trestle.node.backup;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;
@@ -17,13 +20,17 @@ import org.trestle.cluster.state.StateHeapEstimator;
  * @param domains the XMPP domains
  * @param memory the memory that the tables occupy in a node, in bytes
  * @param sections the number of items in each {@link BackupSection}
+ * @param owners the accounts and rooms that have data outside the tables; empty unless the backup was read from a file
+ * @param missing a description of each item that could not be read when the backup was written
  */
 record BackupSummary(
         BackupManifest contents,
         Map<String, Integer> rows,
         List<String> domains,
         long memory,
-        Map<String, Long> sections) {
+        Map<String, Long> sections,
+        Set<String> owners,
+        List<String> missing) {
 
     private static final String DOMAINS = "domains";
 
@@ -42,17 +49,19 @@ record BackupSummary(
     }
 
     /** Summarizes the tables that were just written. */
-    static BackupSummary of(BackupManifest contents, TablesSnapshot tables, Map<String, Long> sections) {
+    static BackupSummary of(
+            BackupManifest contents, TablesSnapshot tables, Map<String, Long> sections, List<String> missing) {
         Map<String, Integer> rows = new TreeMap<>();
         tables.names().forEach(table -> rows.put(table, tables.size(table)));
         List<String> domains = new ArrayList<>();
         tables.rows(DOMAINS).forEachRemaining(row -> domains.add(row.key()));
-        return new BackupSummary(contents, rows, domains, 0, sections);
+        return new BackupSummary(contents, rows, domains, 0, sections, Set.of(), missing);
     }
 
     static BackupSummary of(BackupReader backup) throws IOException {
         Map<String, Integer> rows = new TreeMap<>();
         List<String> domains = new ArrayList<>();
+        Set<String> owners = new HashSet<>();
         long memory = 0;
         while (!backup.table().isEmpty()) {
             String table = backup.table();
@@ -62,19 +71,30 @@ record BackupSummary(
                 memory += StateHeapEstimator.of(row);
                 if (table.equals(DOMAINS)) {
                     domains.add(row.key());
+                } else if (table.equals(BackupTables.UPLOADS)) {
+                    owners.add(BackupTables.owner(row));
                 }
             }
             rows.put(table, count);
         }
         Map<String, Long> sections = new TreeMap<>();
+        List<String> missing = new ArrayList<>();
         for (String name = backup.nextSection(); !name.isEmpty(); name = backup.nextSection()) {
+            boolean listsMissing = name.equals(BackupWriter.MISSING_ITEMS);
             long items = 0;
             for (BackupSection.Entry entry = backup.nextEntry(); entry != null; entry = backup.nextEntry()) {
-                items += entry.items();
+                if (listsMissing) {
+                    missing.add(new String(entry.content(), StandardCharsets.UTF_8));
+                } else {
+                    items += entry.items();
+                    owners.add(entry.owner());
+                }
             }
-            sections.put(name, items);
+            if (!listsMissing) {
+                sections.put(name, items);
+            }
         }
-        return new BackupSummary(backup.contents(), rows, domains, memory, sections);
+        return new BackupSummary(backup.contents(), rows, domains, memory, sections, owners, missing);
     }
 
     /** Returns the counts by their JSON field names. */

@@ -11,6 +11,11 @@ final class BackupTables {
     /** The accounts table. It comes first in the file because it determines the owners of other rows. */
     static final String ACCOUNTS = "users";
 
+    /** The tables of offline messages and of the records of uploaded files. */
+    static final String OFFLINE_MESSAGES = Accounts.DATA_TABLE_PREFIX + "offline";
+
+    static final String UPLOADS = Accounts.DATA_TABLE_PREFIX + "uploads";
+
     /**
      * The table that indexes pubsub nodes. In this table, the owning account is named in a row's value rather than in
      * its key.

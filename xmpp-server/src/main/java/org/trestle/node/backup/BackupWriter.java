@@ -4,12 +4,12 @@ import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.cluster.api.VersionedEncoding;
@@ -26,17 +26,20 @@ final class BackupWriter {
      */
     static final VersionedEncoding FORMAT_WITH_SECTIONS = new VersionedEncoding(2);
 
+    /** The name of the last section, whose entries describe the items that the backup lacks. It is absent if there are none. */
+    static final String MISSING_ITEMS = "missingItems";
+
     private BackupWriter() {}
 
-    /** Writes a backup, and returns the number of items in each section. */
-    static Map<String, Long> write(
+    /** Writes a backup, and returns its summary. */
+    static BackupSummary write(
             OutputStream to,
             BackupCipher cipher,
             BackupManifest contents,
-            TablesSnapshot tables,
             List<BackupSection> sections,
-            Predicate<String> savedOwners)
+            BackupSection.Selection selection)
             throws IOException, ConsoleException {
+        TablesSnapshot tables = selection.tables();
         EncryptingOutputStream encrypted = new EncryptingOutputStream(to, cipher);
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(encrypted, BackupCipher.BLOCK_BYTES));
         out.writeByte((sections.isEmpty() ? FORMAT : FORMAT_WITH_SECTIONS).version());
@@ -46,16 +49,24 @@ final class BackupWriter {
         }
         out.writeUTF("");
         Map<String, Long> items = new TreeMap<>();
+        List<String> missing = new ArrayList<>();
         for (BackupSection section : sections) {
             out.writeUTF(section.name());
             items.put(section.name(), 0L);
-            section.save(savedOwners, entry -> {
-                out.writeBoolean(true);
-                out.writeUTF(entry.owner());
-                out.writeInt(entry.items());
-                VersionedEncoding.bytes(out, entry.content());
-                items.merge(section.name(), (long) entry.items(), Long::sum);
-            });
+            missing.addAll(section.save(selection, entry -> {
+                // The owner is checked after its data was read, because its name may have passed to another account.
+                if (selection.isSaved().test(entry.owner())) {
+                    write(out, entry);
+                    items.merge(section.name(), (long) entry.items(), Long::sum);
+                }
+            }));
+            out.writeBoolean(false);
+        }
+        if (!missing.isEmpty()) {
+            out.writeUTF(MISSING_ITEMS);
+            for (String item : missing) {
+                write(out, new BackupSection.Entry("", 1, item.getBytes(StandardCharsets.UTF_8)));
+            }
             out.writeBoolean(false);
         }
         if (!sections.isEmpty()) {
@@ -63,7 +74,14 @@ final class BackupWriter {
         }
         out.flush();
         encrypted.close();
-        return items;
+        return BackupSummary.of(contents, tables, items, missing);
+    }
+
+    private static void write(DataOutputStream out, BackupSection.Entry entry) throws IOException {
+        out.writeBoolean(true);
+        out.writeUTF(entry.owner());
+        out.writeInt(entry.items());
+        VersionedEncoding.bytes(out, entry.content());
     }
 
     private static List<String> order(TablesSnapshot tables) {

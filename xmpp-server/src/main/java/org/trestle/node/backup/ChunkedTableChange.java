@@ -3,6 +3,7 @@ package org.trestle.node.backup;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Change;
@@ -84,7 +85,7 @@ final class ChunkedTableChange {
     }
 
     private void write() throws ConsoleException {
-        Await.done(tables.commit(new Change(ops)), Await.CHANGE_TIMEOUT);
+        requireApplied(tables.commit(new Change(ops)));
         ops.clear();
         bytes = 0;
     }
@@ -106,11 +107,14 @@ final class ChunkedTableChange {
             return;
         }
         stage();
-        if (!Await.done(tables.commitStaged(name, chunks), Await.CHANGE_TIMEOUT).applied()) {
+        requireApplied(tables.commitStaged(name, chunks));
+    }
+
+    private static void requireApplied(CompletionStage<Tables.Outcome> commit) throws ConsoleException {
+        if (!Await.done(commit, Await.CHANGE_TIMEOUT).applied()) {
             throw new ConsoleException(
                     ErrorCategory.BUSY,
-                    "another rollback was running at the same time; nothing was changed, so run the "
-                            + "command again");
+                    "another rollback was running at the same time, or a user was added; run the command again. Nothing was changed");
         }
     }
 }

@@ -2,9 +2,11 @@ package org.trestle.node.backup;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
@@ -12,14 +14,19 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.node.ClusterSettings;
+import org.trestle.node.backup.RestoreProgressStore.Progress;
+import org.trestle.node.backup.RestoreProgressStore.Stage;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DataLoss;
+import org.trestle.node.console.DataLossGuard;
+import org.trestle.node.console.DestructiveOperationLock;
 import org.trestle.node.shell.ConsoleException;
 
 /**
  * Creates a new cluster from a backup. The first node loads the replicated state and the others join it; each receives
  * the certificate of one former member. Node identities are not restored, so a former member that comes back is not
- * trusted. Its methods block.
+ * trusted. The same command continues an interrupted restore. Its methods block.
  */
 final class RestoreProcedure {
     static final String AS = "--as";
@@ -32,48 +39,102 @@ final class RestoreProcedure {
     private final Membership membership;
     private final NodeSettingsAndKeyFiles own;
     private final BackupSections sections;
+    private final InstantSource clock;
+    private final RestoreProgressStore progress;
 
-    RestoreProcedure(Cluster cluster, Membership membership, NodeSettingsAndKeyFiles own, BackupSections sections) {
-        this.sections = sections;
+    RestoreProcedure(Cluster cluster, Membership membership, NodeSettingsAndKeyFiles own, BackupCreator snapshots) {
+        this.sections = snapshots.sections();
+        this.clock = snapshots::now;
         this.cluster = cluster;
         this.membership = membership;
         this.own = own;
+        this.progress = new RestoreProgressStore(cluster.tables());
     }
 
     RestoreResult run(ConsoleRequest request, NodeFilesRestorer restorer) throws ConsoleException, IOException {
-        if (cluster.status().clustered()) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "this node is already in a cluster, and a backup can be restored only onto new "
-                            + "nodes. Use \"backup rollback\" to roll back a running cluster, or run \"xmpp "
-                            + "cluster disable\" to leave the cluster first");
+        boolean joins = request.argumentOrNull(1) != null;
+        boolean clustered = cluster.status().clustered();
+        Progress unfinished = unfinished(joins);
+        if (clustered && unfinished == null) {
+            throw alreadyInCluster();
         }
         BackupFile file = BackupFile.open(request);
         BackupManifest contents = file.summary().contents();
+        Stage reached = unfinished != null && unfinished.backup().equals(contents.id()) ? unfinished.stage() : null;
+        if (clustered && reached == null) {
+            throw alreadyInCluster();
+        }
         BackupManifest.Member former = former(request, contents);
+        sections.requireKnown(file);
         List<String> lines = new ArrayList<>();
-        if (request.argumentOrNull(1) != null) {
-            join(request);
+        if (joins) {
+            if (!clustered) {
+                join(request);
+            }
             lines.add("this node is a member of the restored cluster, which has "
                     + cluster.status().voters() + " voting nodes");
+            Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
+            List<String> missing = sections.restoreOnJoin(file);
             lines.addAll(restoreLocalFiles(restorer, former));
-            return new RestoreResult(lines, List.of());
+            return new RestoreResult(lines, List.of(), missing);
         }
-        load(request, file);
-        if (contents.clustered()) {
-            Await.membership(membership.initialize(request::progress));
-        }
+        // With --force, a node that has not formed its cluster yet discards its progress and starts again.
+        Stage start = isForced(request) && !clustered ? null : reached;
+        List<String> missing =
+                DestructiveOperationLock.run(cluster, "backup restore", () -> load(request, file, start));
         lines.add("this node has restored the backup of " + BackupCheckResult.time(contents.createdAt()) + ": "
                 + file.summary().describe());
+        lines.addAll(sections.finishRestore());
+        if (contents.clustered() && !clustered) {
+            Await.membership(membership.initialize(request::progress));
+        }
         lines.addAll(restoreLocalFiles(restorer, former));
-        return new RestoreResult(lines, commands(request, contents, former));
+        List<String> commands = commands(request, contents, former);
+        record(file, Stage.DONE);
+        return new RestoreResult(lines, commands, missing);
     }
 
-    private List<String> restoreLocalFiles(NodeFilesRestorer restorer, BackupManifest.Member former) {
-        return Stream.concat(
+    /**
+     * Returns the progress of a restore that this node has begun but not finished, or null. A node that joins has
+     * finished once it has its local files.
+     */
+    private @Nullable Progress unfinished(boolean joins) {
+        Progress restore = progress.restore();
+        if (restore == null) {
+            return null;
+        }
+        boolean isRecent = restore.time().plus(TOKEN_LIFETIME).isAfter(clock.instant());
+        boolean open = joins
+                ? restore.stage() == Stage.DONE && isRecent && !progress.hasLocalFiles(cluster.self())
+                : restore.stage() != Stage.DONE
+                        && (!cluster.status().clustered() || (isRecent && restore.stage() == Stage.STORED_DATA));
+        return open ? restore : null;
+    }
+
+    private static ConsoleException alreadyInCluster() {
+        return new ConsoleException(
+                ErrorCategory.CONFLICT,
+                "this node is already in a cluster, and a backup can be restored only onto new "
+                        + "nodes. Use \"backup rollback\" to roll back a running cluster, or run \"xmpp "
+                        + "cluster disable\" to leave the cluster first");
+    }
+
+    private static boolean isForced(ConsoleRequest request) {
+        return request.has(DROP_DATA) || request.has(DataLossGuard.FORCE);
+    }
+
+    private void record(BackupFile file, Stage stage) throws ConsoleException {
+        progress.recordRestore(new Progress(file.summary().contents().id(), stage, clock.instant()));
+    }
+
+    private List<String> restoreLocalFiles(NodeFilesRestorer restorer, BackupManifest.Member former)
+            throws ConsoleException {
+        List<String> lines = Stream.concat(
                         Stream.of("it has the certificate and the settings of " + former.name() + " from the backup"),
                         restorer.restore(former).stream())
                 .toList();
+        progress.recordLocalFiles(cluster.self());
+        return lines;
     }
 
     /** Returns the former cluster member in the backup that this node replaces. */
@@ -108,24 +169,44 @@ final class RestoreProcedure {
                 .orElse(null);
     }
 
-    private void load(ConsoleRequest request, BackupFile file) throws ConsoleException, IOException {
-        RollbackPreview tally = RollbackProcedure.summarize(cluster.tables().image(), file, false, account -> false);
-        if (tally.losesData() && !request.has(DROP_DATA)) {
+    /**
+     * Loads the backup into this node, and returns the items that are missing.
+     *
+     * @param reached the stage at which an earlier attempt was interrupted, or null
+     */
+    private List<String> load(ConsoleRequest request, BackupFile file, @Nullable Stage reached)
+            throws ConsoleException, IOException {
+        if (reached != Stage.STORED_DATA && !isForced(request)) {
+            refuseLoss(file);
+        }
+        request.progress(reached == null ? "writing the data from the backup" : "continuing the interrupted restore");
+        try {
+            if (reached != Stage.STORED_DATA) {
+                progress.reset();
+                record(file, Stage.TABLES);
+                sections.clear();
+                TableRestorer.restore(cluster.tables(), file);
+                record(file, Stage.STORED_DATA);
+            }
+            return sections.restore(file, owner -> true);
+        } catch (ConsoleException failure) {
+            throw BackupFile.unfinished("restore", failure);
+        }
+    }
+
+    private void refuseLoss(BackupFile file) throws ConsoleException, IOException {
+        RollbackPreview tables = RollbackPreview.of(cluster.tables().image(), file, false, account -> false);
+        DataLoss stored = sections.dataOf(null);
+        if (tables.losesData() || !stored.isEmpty()) {
+            String loss = Stream.of(
+                            tables.losesData() ? tables.describe() : "", stored.isEmpty() ? "" : stored.describe())
+                    .filter(part -> !part.isEmpty())
+                    .collect(Collectors.joining("; "));
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
-                    "this node has data that would be lost: " + tally.describe()
-                            + ". Nothing was changed; repeat with --drop-data to discard it");
+                    "this node has data that would be lost: " + loss
+                            + ". Nothing was changed; repeat with --force to discard it");
         }
-        sections.requireKnown(file);
-        if (!sections.withData().isEmpty() && !request.has(DROP_DATA)) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "this node has archives or other stored data that would be lost. Nothing was changed; repeat with --drop-data to discard it");
-        }
-        request.progress("writing the data from the backup");
-        sections.clear();
-        RollbackProcedure.apply(cluster, file, false, account -> false, () -> {});
-        sections.restore(file, owner -> true);
     }
 
     private void join(ConsoleRequest request) throws ConsoleException {
@@ -141,7 +222,7 @@ final class RestoreProcedure {
                     "the token is missing; the first node printed it when it was restored, and \"xmpp "
                             + "cluster invite\" on that node prints a new one");
         }
-        Await.membership(membership.join(member, token, request.has(DROP_DATA), request::progress));
+        Await.membership(membership.join(member, token, isForced(request), request::progress));
     }
 
     /** Returns the commands to run on the other hosts, one per host. */

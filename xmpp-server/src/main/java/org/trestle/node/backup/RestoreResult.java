@@ -1,7 +1,6 @@
 package org.trestle.node.backup;
 
 import java.util.List;
-import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 
@@ -9,21 +8,28 @@ import org.trestle.node.console.OutputSchema;
  * The result of a restore on this node.
  *
  * @param commands the commands to run on the other hosts, one per host
+ * @param missing a description of each item that could not be restored
  */
-record RestoreResult(List<String> lines, List<String> commands) {
+record RestoreResult(List<String> lines, List<String> commands, List<String> missing) {
     static final OutputFields<RestoreResult> FIELDS = OutputFields.<RestoreResult>of()
             .with("success", OutputSchema.FLAG, restored -> true)
             .with("messages", OutputSchema.list(OutputSchema.TEXT), RestoreResult::lines)
             .with("commands", OutputSchema.list(OutputSchema.TEXT), RestoreResult::commands)
-            .withText(RestoreResult::text);
+            .optional(
+                    "missing",
+                    OutputSchema.list(OutputSchema.TEXT),
+                    restored -> MissingItems.orNull(restored.missing()))
+            .withText(RestoreResult::text)
+            .exit(restored -> MissingItems.exitCode(restored.missing()));
 
     RestoreResult {
         lines = List.copyOf(lines);
         commands = List.copyOf(commands);
+        missing = List.copyOf(missing);
     }
 
     private String text() {
-        String done = Confirmation.FIELDS.text(new Confirmation(lines));
+        String done = MissingItems.text(lines, missing);
         return commands.isEmpty()
                 ? done
                 : done + "Copy the file to each of the other hosts and run one of these commands on each "

@@ -15,6 +15,9 @@ public record CheckResult(boolean success, String message) {
     /** The exit code of a status command that is run with {@code --check} while the node is not serving clients. */
     public static final int EXIT_NOT_SERVING = 2;
 
+    /** The exit code of a command that has done its work except for the items that it lists as missing. */
+    public static final int EXIT_INCOMPLETE = 3;
+
     private static final OutputFields<CheckResult> CHECK_FIELDS = OutputFields.<CheckResult>of()
             .with("success", OutputSchema.FLAG, CheckResult::success)
             .with("message", OutputSchema.TEXT, CheckResult::message);

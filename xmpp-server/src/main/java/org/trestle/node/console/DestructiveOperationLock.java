@@ -71,6 +71,12 @@ public final class DestructiveOperationLock {
         }
     }
 
+    /** Returns whether an operation holds the lock, according to this node's state. Does not block. */
+    public static boolean isHeld(Cluster cluster) {
+        Row row = cluster.tables().get(TABLE, KEY);
+        return row != null && nameIfRunning(cluster, Holder.decode(row)) != null;
+    }
+
     private static long acquire(Cluster cluster, String command) throws ConsoleException {
         long deadline = System.nanoTime() + MAX_WAIT.toNanos();
         while (true) {

@@ -2,13 +2,20 @@ package org.trestle.node.store;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.node.backup.BackupSection;
 import org.trestle.node.console.Await;
+import org.trestle.node.console.DataLoss;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveIdentifier;
@@ -17,28 +24,32 @@ import org.trestle.store.KeyValueQuery;
 import org.trestle.store.KeyValueQueryResult;
 import org.trestle.store.KeyValueRecord;
 import org.trestle.store.StoreOperation;
-import org.trestle.store.StoreWrite;
 import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.StoreDecoder;
 import org.trestle.store.codec.StoreEncoder;
+import org.trestle.store.postgres.PostgresSettings;
 import org.trestle.store.replica.ReplicatedStore;
+import org.trestle.store.replica.StoreLimits;
+import org.trestle.store.sqlite.ArchiveExporter;
+import org.trestle.store.sqlite.StorageUsageTotals;
 
 /**
  * The section of a backup that holds the message archives and profiles, as a list of operations that recreate them. The
- * store is read with ordinary queries while clients keep writing.
+ * store is read while clients keep writing. A record that two archives share is saved once for each owner, in consecutive
+ * entries, and {@link StoreRestorer} joins them again.
  *
  * <p>Restored records keep their IDs. Records that are added after a restore cannot get the same IDs, because an ID is
  * derived from the cluster's secret key and the record's position, and at least one of the two differs.
  */
 public final class StoreBackup implements BackupSection {
     private static final int NAMES_PER_READ = 1_000;
-    private static final int BATCH_BYTES = 256 << 10;
-    private static final int BATCH_OPERATIONS = 2_000;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
+    private final Cluster cluster;
     private final ReplicatedStore store;
 
-    public StoreBackup(ReplicatedStore store) {
+    public StoreBackup(Cluster cluster, ReplicatedStore store) {
+        this.cluster = cluster;
         this.store = store;
     }
 
@@ -53,7 +64,9 @@ public final class StoreBackup implements BackupSection {
     }
 
     @Override
-    public void save(Predicate<String> isSaved, EntryWriter out) throws IOException, ConsoleException {
+    public List<String> save(Selection selection, EntryWriter out) throws IOException, ConsoleException {
+        new StoreVerifier(store).requireWhole();
+        Predicate<String> isSaved = selection.isSaved();
         for (List<String> owners = keyOwners(""); !owners.isEmpty(); owners = keyOwners(last(owners))) {
             for (String owner : owners) {
                 if (isSaved.test(owner)) {
@@ -61,6 +74,43 @@ public final class StoreBackup implements BackupSection {
                 }
             }
         }
+        if (usesDatabase()) {
+            saveArchivesOneByOne(isSaved, out);
+        } else {
+            saveArchivesInWriteOrder(isSaved, out);
+        }
+        return List.of();
+    }
+
+    private boolean usesDatabase() {
+        return PostgresSettings.of(cluster.tables()) != null;
+    }
+
+    private void saveArchivesInWriteOrder(Predicate<String> isSaved, EntryWriter out)
+            throws IOException, ConsoleException {
+        ArchiveExporter.Page empty = new ArchiveExporter.Page(List.of(), 0, true);
+        ArchiveExporter.Page page = empty;
+        do {
+            long after = page.through();
+            page = await(store.locally(copy -> copy.completeEngine().exporter().pageAfter(after), empty));
+            for (StoreOperation.Import record : page.records()) {
+                for (StoreOperation.Listing listing : record.listings()) {
+                    String owner = listing.entry().archive().owner();
+                    if (isSaved.test(owner)) {
+                        write(owner, List.of(record.with(List.of(listing))), out);
+                    }
+                }
+            }
+        } while (!page.complete());
+        if (usesDatabase()) {
+            throw new ConsoleException(
+                    ErrorCategory.BUSY,
+                    "PostgreSQL was enabled during the backup, so records may have left this node; take the backup again");
+        }
+    }
+
+    /** Saves the archives with ordinary queries, which also find the records that are only in PostgreSQL. */
+    private void saveArchivesOneByOne(Predicate<String> isSaved, EntryWriter out) throws IOException, ConsoleException {
         for (List<ArchiveIdentifier> names = archives(new ArchiveIdentifier("", ""));
                 !names.isEmpty();
                 names = archives(last(names))) {
@@ -111,7 +161,7 @@ public final class StoreBackup implements BackupSection {
     }
 
     private static void write(String owner, List<StoreOperation> operations, EntryWriter out) throws IOException {
-        StoreEncoder content = new StoreEncoder(4_096);
+        StoreEncoder content = new StoreEncoder(512);
         content.list(operations, operation -> content.bytes(OperationCodec.encode(operation)));
         out.write(new Entry(owner, operations.size(), content.toBytes()));
     }
@@ -129,35 +179,77 @@ public final class StoreBackup implements BackupSection {
     }
 
     @Override
-    public void restore(EntryReader in) throws IOException, ConsoleException {
-        StoreWrite write = store.write();
-        int operations = 0;
-        long bytes = 0;
+    public List<String> restore(EntryReader in, Predicate<String> owners) throws IOException, ConsoleException {
+        StoreRestorer restorer = new StoreRestorer(cluster, store);
         for (Entry entry = in.next(); entry != null; entry = in.next()) {
             StoreDecoder content = new StoreDecoder(entry.content());
             for (byte[] operation : content.list(content::bytes)) {
-                if (operations == BATCH_OPERATIONS || (operations > 0 && bytes + operation.length > BATCH_BYTES)) {
-                    await(write.commit());
-                    write = store.write();
-                    operations = 0;
-                    bytes = 0;
-                }
-                write.add(OperationCodec.decode(operation));
-                operations++;
-                bytes += operation.length;
+                restorer.add(OperationCodec.decode(operation), operation.length);
             }
         }
-        if (operations > 0) {
-            await(write.commit());
+        restorer.finish();
+        return List.of();
+    }
+
+    /**
+     * Raises the total limit if the restored store has reached it. Restored records need an index of their IDs, and the
+     * original cluster may have kept most records in PostgreSQL. The new cluster must not start by refusing messages.
+     */
+    @Override
+    public List<String> finishRestore() throws ConsoleException {
+        StoreLimits limits = StoreLimits.of(cluster.tables());
+        long used = await(store.locally(copy -> copy.completeEngine().usedBytes(), 0L));
+        if (limits.totalBytes() == 0 || used < limits.totalBytes()) {
+            return List.of();
         }
-        // Commit this node's store file before reporting success, so that a failure to write the restored records fails
-        // the restore.
-        await(store.locally(
-                copy -> {
-                    copy.commit();
-                    return true;
-                },
-                true));
+        long raised = (((used + used / 10) >> 20) + 1) << 20;
+        await(new StoreLimits(
+                        limits.retentionDays(),
+                        limits.archiveBytes(),
+                        limits.keyedBytes(),
+                        raised,
+                        limits.reserveBytes())
+                .save(cluster.tables()));
+        return List.of("the restored store takes " + ByteSizeFormat.format(used)
+                + ", so its total limit was raised from " + ByteSizeFormat.format(limits.totalBytes()) + " to "
+                + ByteSizeFormat.format(raised) + " (\"xmpp store limits\")");
+    }
+
+    @Override
+    public DataLoss dataOf(@Nullable Set<String> owners) throws ConsoleException {
+        List<StorageUsageTotals> totals = new ArrayList<>();
+        if (owners == null) {
+            totals.add(await(store.totals(null)));
+        } else if (!isEmpty()) {
+            for (String owner : owners) {
+                totals.add(await(store.totals(owner)));
+            }
+        }
+        return DataLoss.of(
+                        totals.stream()
+                                .mapToLong(StorageUsageTotals::archiveRecords)
+                                .sum(),
+                        "archived message",
+                        "archived messages")
+                .and(
+                        totals.stream()
+                                .mapToLong(StorageUsageTotals::keyedRecords)
+                                .sum(),
+                        "profile record",
+                        "profile records");
+    }
+
+    @Override
+    public DataLoss lossFromSetting(Change.Op write) throws ConsoleException {
+        StoreLimits saved = StoreLimits.after(write);
+        DataLoss loss = saved == null ? DataLoss.NONE : StoreCommands.lossUnder(store, saved);
+        return loss.isEmpty() ? loss : DataLoss.of(loss.describe() + " because of the backup's store limits");
+    }
+
+    @Override
+    public Set<String> deletedSince(Instant time, Set<String> accounts) throws ConsoleException {
+        return await(store.locally(
+                copy -> copy.completeEngine().exporter().deletedSince(time.toEpochMilli(), accounts), Set.of()));
     }
 
     private static <T> T last(List<T> items) {

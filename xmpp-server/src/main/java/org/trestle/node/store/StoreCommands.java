@@ -141,13 +141,13 @@ public final class StoreCommands implements Subsystem {
         boolean shorter = limits.retentionDays() > 0
                 && (old.retentionDays() == 0 || limits.retentionDays() < old.retentionDays());
         if (shorter || limits.archiveBytes() < old.archiveBytes()) {
-            DataLossGuard.check(cluster, request, () -> lossUnder(limits));
+            DataLossGuard.check(cluster, request, () -> lossUnder(store, limits));
         }
         Await.appliedEverywhere(cluster, limits.save(cluster.tables()));
         return limits;
     }
 
-    private DataLoss lossUnder(StoreLimits limits) throws ConsoleException {
+    static DataLoss lossUnder(ReplicatedStore store, StoreLimits limits) throws ConsoleException {
         LimitExcess excess = StoreVerifier.await(store.excess(limits));
         DataLoss expired = DataLoss.of(excess.expiredRecords(), "archived message", "archived messages");
         return excess.bytesAboveQuota() == 0

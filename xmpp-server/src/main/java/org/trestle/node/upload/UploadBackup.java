@@ -2,50 +2,39 @@ package org.trestle.node.upload;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.FailureCauses;
-import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Row;
 import org.trestle.node.backup.BackupSection;
-import org.trestle.node.console.Await;
+import org.trestle.node.console.DataLoss;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.store.ByteSizeFormat;
+import org.trestle.node.upload.catalog.UploadPolicy;
 import org.trestle.node.upload.catalog.UploadRecord;
+import org.trestle.node.upload.catalog.UploadSettingsStore;
+import org.trestle.node.upload.catalog.UploadStore;
 import org.trestle.store.blob.ChecksumException;
-import org.trestle.store.blob.DiskBlobStore;
-import org.trestle.store.blob.NoSpaceException;
 
 /**
- * The section of a backup that holds the content of the uploaded files on the nodes' disks, in chunks. The files'
- * metadata is backed up with the replicated tables. Files in an S3 bucket are not copied; a restored cluster reads them
- * from the bucket with the restored access keys.
+ * The section of a backup that holds the content of the uploaded files, in pieces. The files' metadata is backed up with
+ * the replicated tables. Files in an S3 bucket are copied only on request; otherwise a restored cluster reads them from
+ * the bucket with the restored access keys. A file that cannot be read does not stop a backup or a restore, but is
+ * reported as missing.
  */
 public final class UploadBackup implements BackupSection {
     private static final int PIECE_BYTES = 512 << 10;
-    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private final UploadService uploads;
-
-    private record Piece(String uploadId, long offset, byte[] bytes) {
-        byte[] encode() {
-            return FORMAT.write(out -> {
-                out.writeUTF(uploadId);
-                out.writeLong(offset);
-                VersionedEncoding.bytes(out, bytes);
-            });
-        }
-
-        static @Nullable Piece next(EntryReader in) throws IOException {
-            Entry entry = in.next();
-            return entry == null
-                    ? null
-                    : FORMAT.read(
-                            entry.content(),
-                            fields -> new Piece(fields.readUTF(), fields.readLong(), VersionedEncoding.bytes(fields)));
-        }
-    }
 
     public UploadBackup(UploadService uploads) {
         this.uploads = uploads;
@@ -56,52 +45,79 @@ public final class UploadBackup implements BackupSection {
         return "uploadedFiles";
     }
 
-    private Stream<UploadRecord> filesOnDisks() {
-        return uploads.store.all().filter(upload -> upload.state() instanceof UploadRecord.Stored file && !file.inS3());
+    private Stream<UploadRecord> files() {
+        return uploads.store.all().filter(upload -> upload.stored() != null);
     }
 
     @Override
     public boolean isEmpty() {
-        return filesOnDisks().findAny().isEmpty();
+        return files().findAny().isEmpty();
     }
 
     @Override
-    public void save(Predicate<String> isSaved, EntryWriter out) throws IOException, ConsoleException {
-        for (UploadRecord upload :
-                filesOnDisks().filter(each -> isSaved.test(each.account())).toList()) {
-            try (InputStream content = uploads.contents.open(upload, Objects.requireNonNull(upload.stored()), 0)) {
-                for (long offset = 0; offset < upload.size(); offset += PIECE_BYTES) {
-                    byte[] bytes = read(upload, content);
-                    if (bytes == null) {
-                        break;
-                    }
-                    int completedFiles = offset + bytes.length == upload.size() ? 1 : 0;
-                    out.write(new Entry(
-                            upload.account(), completedFiles, new Piece(upload.id(), offset, bytes).encode()));
+    public List<String> save(Selection selection, EntryWriter out) throws IOException {
+        List<String> missing = new ArrayList<>();
+        for (Iterator<Row> rows = selection.tables().rows(UploadStore.TABLE); rows.hasNext(); ) {
+            UploadRecord upload = UploadStore.decode(rows.next());
+            if (upload != null
+                    && upload.state() instanceof UploadRecord.Stored file
+                    && selection.isSaved().test(upload.account())
+                    && (!file.inS3() || selection.includesS3().test(upload.account()))) {
+                String failure = save(upload, file, out);
+                if (failure != null && uploads.store.get(upload.id()) == null) {
+                    out.write(UploadPiece.deletion(upload));
+                } else if (failure != null) {
+                    missing.add(describe(upload, failure));
                 }
             }
         }
+        return missing;
     }
 
-    /**
-     * Reads the next chunk of an uploaded file. Returns null if the read fails because the file has been deleted during
-     * the backup.
-     */
-    private byte @Nullable [] read(UploadRecord upload, InputStream content) throws ConsoleException {
+    static String describe(UploadRecord upload, String reason) {
+        return "the uploaded file " + upload.id() + " of " + upload.account() + " (" + upload.name() + ", "
+                + ByteSizeFormat.format(upload.size()) + "): " + reason;
+    }
+
+    /** Writes one file. Returns why it cannot be read, or null. An exception means that the backup cannot be written. */
+    private @Nullable String save(UploadRecord upload, UploadRecord.Stored file, EntryWriter out) throws IOException {
+        String bucketFailure = uploads.bucket.failure();
+        if (file.inS3() && file.holders().isEmpty() && bucketFailure != null) {
+            return "S3 storage is unavailable: " + bucketFailure;
+        }
+        IOException failure = copy(upload, uploads.contents.open(upload, file, 0), out);
+        if (failure == null) {
+            return null;
+        }
+        if (failure instanceof ChecksumException) {
+            uploads.contents.suspect(upload);
+        } else if (file.inS3()) {
+            uploads.bucket.check();
+        }
+        InputStream intact;
         try {
-            return content.readNBytes(PIECE_BYTES);
+            intact = uploads.contents.lost().openIntactCopy(upload, file);
         } catch (IOException unreadable) {
-            if (uploads.store.get(upload.id()) == null) {
-                return null;
+            return FailureCauses.describe(unreadable);
+        }
+        failure = copy(upload, intact, out);
+        return failure == null ? null : FailureCauses.describe(failure);
+    }
+
+    /** Writes the pieces of a file from its start, and closes the stream. Returns the failure of a read, or null. */
+    private static @Nullable IOException copy(UploadRecord upload, InputStream content, EntryWriter out)
+            throws IOException {
+        try (content) {
+            for (long offset = 0; offset < upload.size(); offset += PIECE_BYTES) {
+                byte[] bytes;
+                try {
+                    bytes = content.readNBytes(PIECE_BYTES);
+                } catch (IOException unreadable) {
+                    return unreadable;
+                }
+                out.write(UploadPiece.entry(upload, offset, bytes));
             }
-            if (unreadable instanceof ChecksumException) {
-                uploads.contents.suspect(upload);
-            }
-            throw new ConsoleException(
-                    "cannot read an uploaded file of " + upload.account() + ": " + FailureCauses.describe(unreadable)
-                            + "; retry in a minute with all nodes up, or give the file up with \"xmpp upload del "
-                            + upload.id() + "\"",
-                    unreadable);
+            return null;
         }
     }
 
@@ -113,47 +129,39 @@ public final class UploadBackup implements BackupSection {
     public void clear() {}
 
     @Override
-    public void restore(EntryReader in) throws IOException, ConsoleException {
-        for (Piece piece = Piece.next(in); piece != null; ) {
-            UploadRecord upload = uploads.store.get(piece.uploadId());
-            // Skip content that has no upload record: that file was uploaded after the backup had captured the tables.
-            piece = upload != null && upload.state() instanceof UploadRecord.Stored file
-                    ? restore(upload, file, piece, in)
-                    : Piece.next(in);
-        }
-        uploads.maintenance.requestPass();
+    public List<String> restore(EntryReader in, Predicate<String> owners) throws IOException, ConsoleException {
+        return new UploadRestorer(uploads, in).run(owners);
     }
 
-    /**
-     * Restores one file to this node's disk; background repair replicates it later. Returns the first chunk of the next
-     * file in the backup, or null at the end.
-     */
-    private @Nullable Piece restore(UploadRecord upload, UploadRecord.Stored file, Piece first, EntryReader in)
-            throws IOException, ConsoleException {
-        try (DiskBlobStore.Staged staged = uploads.contents.disk().stage(file.blob(), upload.size())) {
-            Piece piece = first;
-            for (; piece != null && piece.uploadId().equals(upload.id()); piece = Piece.next(in)) {
-                staged.append(piece.bytes());
-            }
-            if (staged.writtenBytes() < upload.size()) {
-                // The content is incomplete because the file was deleted while the backup was being written, so delete
-                // its record too.
-                Await.done(uploads.store.delete(List.of(upload)), Await.CHANGE_TIMEOUT);
-            } else if (staged.publish().equals(file.sha256())) {
-                // Record this node as the file's holder. A version conflict is ignored: it means that background repair
-                // has already recorded this copy, or that the file has been deleted.
-                Await.done(
-                        uploads.store.save(upload.with(file.at(List.of(uploads.cluster.self()), false))),
-                        Await.CHANGE_TIMEOUT);
-            } else {
-                throw new ConsoleException("an uploaded file of " + upload.account()
-                        + " in the backup does not match its checksum; use another copy");
-            }
-            return piece;
-        } catch (NoSpaceException full) {
-            throw new ConsoleException(
-                    "the disk has no space for the uploaded files in the backup; free space and repeat the command",
-                    full);
+    @Override
+    public boolean needsRestoreOnJoin() {
+        List<NodeId> members = uploads.contents.members();
+        return files().flatMap(upload -> Stream.ofNullable(upload.stored()))
+                .anyMatch(file -> !file.inS3() && Collections.disjoint(file.holders(), members));
+    }
+
+    @Override
+    public DataLoss dataOf(@Nullable Set<String> owners) {
+        return DataLoss.of(
+                files().filter(upload -> owners == null || owners.contains(upload.account()))
+                        .count(),
+                "uploaded file",
+                "uploaded files");
+    }
+
+    @Override
+    public DataLoss lossFromSetting(Change.Op write) {
+        UploadPolicy saved = UploadSettingsStore.policyAfter(write);
+        if (saved == null) {
+            return DataLoss.NONE;
         }
+        Instant now = uploads.clock.get();
+        UploadPolicy current = uploads.settings.policy();
+        return DataLoss.of(
+                files().filter(upload -> upload.expiry(saved).isBefore(now)
+                                && !upload.expiry(current).isBefore(now))
+                        .count(),
+                "uploaded file older than the backup's retention",
+                "uploaded files older than the backup's retention");
     }
 }

@@ -185,8 +185,8 @@ public final class UploadCommands implements Subsystem {
                         UploadCommands::limits),
                 CommandDefinition.change(
                         "xmpp upload list",
-                        "[<jid>] [--limit COUNT] [--offset COUNT]",
-                        "lists the uploaded files with their secret links, largest first",
+                        "[<jid>] [--limit COUNT] [--offset COUNT] [--lost]",
+                        "lists the uploaded files with their secret links, largest first; --lost: only those that cannot be read",
                         FILES,
                         UploadCommands::list),
                 CommandDefinition.change(
@@ -305,6 +305,8 @@ public final class UploadCommands implements Subsystem {
         return (account == null ? uploads.store.all() : uploads.store.of(account(account)))
                 .filter(upload -> upload.stored() != null)
                 .sorted(Comparator.comparingLong(UploadRecord::size).reversed())
+                .filter(upload ->
+                        !request.has("--lost") || uploads.contents.lost().probe(upload) != null)
                 .skip(PageOptions.offset(request))
                 .limit(PageOptions.limit(request, 100, 10_000))
                 .map(upload -> new Listed(

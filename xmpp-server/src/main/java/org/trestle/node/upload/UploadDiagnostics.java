@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.trestle.node.console.DestructiveOperationLock;
 import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmTracker;
@@ -41,6 +42,16 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
                             Alarm.UPLOADS_AT_RISK,
                             "cannot restore the copies of " + health.failed() + " uploaded files: " + health.reason(),
                             "start the nodes that are down, or free disk space; \"xmpp upload del\" removes a file that is lost"));
+        }
+        long lost = uploads.contents.lost().count();
+        // A restore or a rollback writes the records of the files before their content.
+        if (lost > 0 && !DestructiveOperationLock.isHeld(uploads.cluster)) {
+            alarms.add(
+                    alarm(
+                            Alarm.UPLOADS_LOST,
+                            (lost == 1 ? "1 uploaded file has" : lost + " uploaded files have")
+                                    + " no intact copy, and backups are incomplete for that reason",
+                            "\"xmpp upload list --lost\" lists such files; copy them back from a former node, or remove them with \"xmpp upload del\""));
         }
         if (!health.hasSpace() && uploads.isOffered()) {
             alarms.add(

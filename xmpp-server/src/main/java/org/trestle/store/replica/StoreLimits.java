@@ -1,6 +1,7 @@
 package org.trestle.store.replica;
 
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -34,12 +35,20 @@ public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes,
 
     public static StoreLimits of(Tables tables) {
         Row row = tables.get(TABLE, KEY);
-        return row == null
-                ? DEFAULT
-                : FORMAT.read(
-                        row.value(),
-                        in -> new StoreLimits(
-                                in.readInt(), in.readLong(), in.readLong(), in.readLong(), in.readLong()));
+        return row == null ? DEFAULT : decode(row.value());
+    }
+
+    /** Returns the limits that a write to the replicated tables sets, or null if it does not concern them. */
+    public static @Nullable StoreLimits after(Change.Op write) {
+        if (!write.table().equals(TABLE) || !write.key().equals(KEY)) {
+            return null;
+        }
+        return write.delete() ? DEFAULT : decode(write.value());
+    }
+
+    private static StoreLimits decode(byte[] value) {
+        return FORMAT.read(
+                value, in -> new StoreLimits(in.readInt(), in.readLong(), in.readLong(), in.readLong(), in.readLong()));
     }
 
     public CompletionStage<Tables.Outcome> save(Tables tables) {

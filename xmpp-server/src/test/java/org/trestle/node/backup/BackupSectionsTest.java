@@ -14,14 +14,18 @@ import java.io.InputStream;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.node.console.DataLoss;
 import org.trestle.node.shell.UnusableFileException;
 
 /** The sections that follow the tables in a backup. */
@@ -39,10 +43,11 @@ final class BackupSectionsTest {
         }
 
         @Override
-        public void save(Predicate<String> isSaved, EntryWriter out) throws IOException {
+        public List<String> save(Selection selection, EntryWriter out) throws IOException {
             for (int i = 0; i < 3; i++) {
                 out.write(new Entry(name + i, 2, new byte[50_000]));
             }
+            return name.equals("damaged") ? List.of("one file", "another file") : List.of();
         }
 
         @Override
@@ -51,14 +56,19 @@ final class BackupSectionsTest {
         }
 
         @Override
-        public void restore(EntryReader in) {
+        public List<String> restore(EntryReader in, Predicate<String> owners) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public DataLoss dataOf(@Nullable Set<String> owners) {
             throw new UnsupportedOperationException();
         }
     }
 
     private byte[] backup(BackupSection... sections) throws Exception {
         ByteArrayOutputStream file = new ByteArrayOutputStream();
-        BackupWriter.write(file, CIPHER, CONTENTS, tables.image(), List.of(sections), owner -> true);
+        BackupWriter.write(file, CIPHER, CONTENTS, List.of(sections), TestBackup.everything(tables));
         return file.toByteArray();
     }
 
@@ -81,6 +91,14 @@ final class BackupSectionsTest {
         assertEquals("files0", reader.nextEntry().owner());
         assertEquals("", reader.nextSection());
         assertNull(reader.nextEntry());
+    }
+
+    @Test
+    void aBackupRecordsWhatItLacks() throws Exception {
+        byte[] file = backup(new ThreeEntries("damaged"), new ThreeEntries("files"));
+        BackupSummary summary = BackupSummary.of(new BackupReader(afterHeader(file), CIPHER));
+        assertEquals(List.of("one file", "another file"), summary.missing());
+        assertEquals(Set.of("damaged", "files"), summary.sections().keySet());
     }
 
     @Test
@@ -107,5 +125,9 @@ final class BackupSectionsTest {
         tables.commit(Change.of().put("users", "new@x", new byte[0]).build());
         assertTrue(isSaved.test("old@x"));
         assertFalse(isSaved.test("new@x"));
+
+        byte[] withIdentity = HexFormat.of().parseHex("04" + "0102030405060709" + "02");
+        tables.commit(Change.of().put("users", "old@x", withIdentity).build());
+        assertFalse(isSaved.test("old@x"), "the name has passed to another account");
     }
 }

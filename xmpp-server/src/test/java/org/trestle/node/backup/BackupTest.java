@@ -70,9 +70,8 @@ final class BackupTest {
                 file,
                 BackupCipher.of(PASSPHRASE, new SecureRandom()),
                 CONTENTS,
-                tables.image(),
                 List.of(),
-                owner -> true);
+                TestBackup.everything(tables));
         return file.toByteArray();
     }
 

@@ -23,13 +23,13 @@ public final class TestBackup {
     public TestBackup(Tables tables) throws IOException, ConsoleException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         BackupWriter.write(
-                out,
-                BackupCipher.of(PASSPHRASE, new SecureRandom()),
-                CONTENTS,
-                tables.image(),
-                List.of(),
-                owner -> true);
+                out, BackupCipher.of(PASSPHRASE, new SecureRandom()), CONTENTS, List.of(), everything(tables));
         file = out.toByteArray();
+    }
+
+    /** Selects all data of the current tables for a backup, without the content of files in S3. */
+    public static BackupSection.Selection everything(Tables tables) {
+        return new BackupSection.Selection(tables.image(), owner -> true, owner -> false);
     }
 
     private TestBackup(byte[] file) {

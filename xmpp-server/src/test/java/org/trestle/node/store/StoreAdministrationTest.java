@@ -49,14 +49,17 @@ final class StoreAdministrationTest extends StoreFixture {
                 .put("a", "b", bytes("newer"))
                 .commit());
         List<String> saved = records();
-        StoreBackup backup = new StoreBackup(store(0));
+        StoreBackup backup = new StoreBackup(cluster.node(0).cluster, store(0));
         Queue<BackupSection.Entry> entries = new ArrayDeque<>();
-        backup.save(owner -> !owner.equals(BOB.owner()), entries::add);
+        backup.save(
+                new BackupSection.Selection(
+                        cluster.node(0).cluster.tables().image(), owner -> !owner.equals(BOB.owner()), owner -> false),
+                entries::add);
         chat("after the backup");
         String lost = records().get(2);
 
         backup.clear();
-        backup.restore(entries::poll);
+        backup.restore(entries::poll, owner -> true);
         assertEquals(saved, records());
         assertEquals(List.of(), texts(0, BOB));
         assertEquals(

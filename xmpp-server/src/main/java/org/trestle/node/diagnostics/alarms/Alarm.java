@@ -81,6 +81,15 @@ public record Alarm(String type, String about, String reason, String description
     /** A node cannot restore the missing or damaged copies of uploaded files. */
     public static final String UPLOADS_AT_RISK = "uploadCopiesMissing";
 
+    /** No node and no bucket has an intact copy of some uploaded files. */
+    public static final String UPLOADS_LOST = "uploadsLost";
+
+    /** Backups are scheduled, but the latest complete one is older than the allowed age. */
+    public static final String BACKUP_TOO_OLD = "backupTooOld";
+
+    /** A restore or a rollback was interrupted, so archives, profiles or uploaded files are missing until it is repeated. */
+    public static final String RESTORE_UNFINISHED = "restoreUnfinished";
+
     /** A node cannot use the S3 bucket for uploads. New files stay on the nodes' disks meanwhile. */
     public static final String S3_UNAVAILABLE = "s3Unavailable";
 

@@ -41,6 +41,14 @@ public final class UploadSettingsStore {
         return row == null ? UploadPolicy.DEFAULT : UploadPolicy.decode(row.value());
     }
 
+    /** Returns the policy that a write to the replicated tables sets, or null if it does not concern the policy. */
+    public static @Nullable UploadPolicy policyAfter(Change.Op write) {
+        if (!write.table().equals(POLICY_TABLE) || !write.key().equals(KEY)) {
+            return null;
+        }
+        return write.delete() ? UploadPolicy.DEFAULT : UploadPolicy.decode(write.value());
+    }
+
     public CompletionStage<Tables.Outcome> save(UploadPolicy policy) {
         return tables.commit(Change.of().put(POLICY_TABLE, KEY, policy.encode()).build());
     }

@@ -49,6 +49,7 @@ public final class UploadContentStore {
     final Set<String> suspects = ConcurrentHashMap.newKeySet();
 
     private final SecureRandom random = new SecureRandom();
+    private final LostUploads lost = new LostUploads(this);
 
     /** A location from which a file's content may be readable: the local disk, the S3 bucket or another node. */
     interface Source {
@@ -75,6 +76,10 @@ public final class UploadContentStore {
 
     public DiskBlobStore disk() {
         return disk;
+    }
+
+    public LostUploads lost() {
+        return lost;
     }
 
     /** Returns a new name for each attempt, so that two PUT requests for one slot cannot overwrite each other's content. */
@@ -109,7 +114,7 @@ public final class UploadContentStore {
     }
 
     /** Copies a local blob to the bucket, and returns false if the bucket fails or has been disabled meanwhile. */
-    boolean copyToBucket(UploadRecord.Stored file, long size) throws IOException {
+    public boolean copyToBucket(UploadRecord.Stored file, long size) throws IOException {
         try (InputStream content = new VerifyingInputStream(disk.open(file.blob(), 0), size, file.sha256())) {
             try {
                 BlobStore target = bucket.store();
@@ -127,7 +132,7 @@ public final class UploadContentStore {
         }
     }
 
-    List<NodeId> members() {
+    public List<NodeId> members() {
         return cluster.status().peers().stream().map(ClusterStatus.Peer::id).toList();
     }
 

@@ -170,6 +170,7 @@ public final class UploadMaintenance implements AutoCloseable {
                     .limit(MAX_EXPIRED_PER_PASS)
                     .toList()));
         }
+        contents.lost().recheck();
         int underReplicated = 0;
         int failed = 0;
         String reason = "";
@@ -184,6 +185,7 @@ public final class UploadMaintenance implements AutoCloseable {
                 try {
                     repairer.repair(upload, file);
                 } catch (IOException failure) {
+                    contents.lost().probe(upload);
                     failed++;
                     reason = FailureCauses.describe(failure);
                 }

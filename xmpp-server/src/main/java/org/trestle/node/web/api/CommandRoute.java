@@ -157,7 +157,7 @@ public final class CommandRoute implements JsonRoute {
 
     private static HttpResponseStatus status(int exit) {
         return switch (exit) {
-            case 0 -> HttpResponseStatus.OK;
+            case 0, CheckResult.EXIT_INCOMPLETE -> HttpResponseStatus.OK;
             case CheckResult.EXIT_NOT_SERVING -> HttpResponseStatus.SERVICE_UNAVAILABLE;
             default -> HttpResponseStatus.CONFLICT;
         };

@@ -1,0 +1,55 @@
+package org.trestle.node.backup;
+
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.console.DestructiveOperationLock;
+import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.diagnostics.alarms.AlarmTracker;
+
+/** Raises an alarm for each restore or rollback that was interrupted and has not been repeated. */
+public final class UnfinishedRestoreAlarms implements AlarmTracker.Source {
+    /** The alarm ends after this time, because an operator who has lost the backup could not clear it otherwise. */
+    private static final Duration MAX_AGE = Duration.ofDays(7);
+
+    private final Cluster cluster;
+    private final RestoreProgressStore progress;
+    private final InstantSource clock;
+
+    public UnfinishedRestoreAlarms(Cluster cluster, InstantSource clock) {
+        this.cluster = cluster;
+        this.progress = new RestoreProgressStore(cluster.tables());
+        this.clock = clock;
+    }
+
+    @Override
+    public List<Alarm> now() {
+        if (DestructiveOperationLock.isHeld(cluster)) {
+            return List.of();
+        }
+        List<Alarm> alarms = new ArrayList<>();
+        progress.unfinishedRollbacks().forEach(rollback -> add(alarms, "rollback", rollback));
+        RestoreProgressStore.Progress restore = progress.restore();
+        // A restored node forms its cluster only after it has loaded all data.
+        if (restore != null
+                && restore.stage() != RestoreProgressStore.Stage.DONE
+                && !cluster.status().clustered()) {
+            add(alarms, "restore", restore);
+        }
+        return alarms;
+    }
+
+    private void add(List<Alarm> alarms, String command, RestoreProgressStore.Progress unfinished) {
+        if (unfinished.time().plus(MAX_AGE).isAfter(clock.instant())) {
+            alarms.add(new Alarm(
+                    Alarm.RESTORE_UNFINISHED,
+                    unfinished.backupTime(),
+                    "error",
+                    "a " + command + " with the backup of " + unfinished.backupTime()
+                            + " was interrupted, so archives, profiles or uploaded files are missing",
+                    "repeat \"backup " + command + "\" with the same file; it continues where it stopped"));
+        }
+    }
+}

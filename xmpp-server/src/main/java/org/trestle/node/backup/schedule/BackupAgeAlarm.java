@@ -1,0 +1,37 @@
+package org.trestle.node.backup.schedule;
+
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import org.trestle.cluster.api.Tables;
+import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.diagnostics.alarms.AlarmTracker;
+
+/** Raises an alarm while backups are scheduled and the latest complete one is too old. */
+public final class BackupAgeAlarm implements AlarmTracker.Source {
+    private final BackupScheduleStore store;
+    private final InstantSource clock;
+
+    public BackupAgeAlarm(Tables tables, InstantSource clock) {
+        this.store = new BackupScheduleStore(tables);
+        this.clock = clock;
+    }
+
+    @Override
+    public List<Alarm> now() {
+        BackupSchedule schedule = store.schedule();
+        BackupScheduleStore.State state = store.state();
+        if (schedule == null
+                || state == null
+                || !state.goodTime().plus(schedule.maxAge()).isBefore(clock.instant())) {
+            return List.of();
+        }
+        return List.of(new Alarm(
+                Alarm.BACKUP_TOO_OLD,
+                "",
+                "error",
+                "no complete backup has been taken since " + state.goodTime().truncatedTo(ChronoUnit.SECONDS)
+                        + (state.problem().isEmpty() ? "" : "; " + state.problem()),
+                "correct the cause, and take a backup with \"backup schedule run\""));
+    }
+}

@@ -1,0 +1,93 @@
+package org.trestle.node.backup.schedule;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.store.blob.S3Location;
+
+/**
+ * When and where the cluster takes backups.
+ *
+ * @param destination an absolute path on the nodes, or the URL of a bucket
+ * @param bucket the access to the bucket; null for a directory
+ * @param anchor backups are due at this time plus each multiple of {@code interval}
+ * @param keep the number of backups that are kept
+ * @param maxAge the age of the latest complete backup at which the alarm is raised
+ * @param includesS3 whether the backups contain the uploaded files that are in S3
+ */
+record BackupSchedule(
+        String destination,
+        @Nullable BucketAccess bucket,
+        String passphrase,
+        Instant anchor,
+        Duration interval,
+        int keep,
+        Duration maxAge,
+        boolean includesS3) {
+
+    /** The arguments of {@link S3Location#of} other than the URL. An empty region selects the default. */
+    record BucketAccess(String region, String accessKey, String secretKey, String trust) {
+        S3Location at(String url) {
+            return S3Location.of(url, region.isEmpty() ? null : region, accessKey, secretKey, trust);
+        }
+
+        @Override
+        public String toString() {
+            return accessKey;
+        }
+    }
+
+    /** Returns the first time after {@code time} at which a backup is due. */
+    Instant nextAfter(Instant time) {
+        long intervals = Math.floorDiv(Duration.between(anchor, time).toMillis(), interval.toMillis());
+        return anchor.plus(interval.multipliedBy(intervals + 1));
+    }
+
+    void write(DataOutputStream out) throws IOException {
+        out.writeUTF(destination);
+        out.writeBoolean(bucket != null);
+        if (bucket != null) {
+            out.writeUTF(bucket.region());
+            out.writeUTF(bucket.accessKey());
+            out.writeUTF(bucket.secretKey());
+            writeText(out, bucket.trust());
+        }
+        writeText(out, passphrase);
+        out.writeLong(anchor.toEpochMilli());
+        out.writeLong(interval.toMillis());
+        out.writeInt(keep);
+        out.writeLong(maxAge.toMillis());
+        out.writeBoolean(includesS3);
+    }
+
+    static BackupSchedule read(DataInputStream in) throws IOException {
+        return new BackupSchedule(
+                in.readUTF(),
+                in.readBoolean() ? new BucketAccess(in.readUTF(), in.readUTF(), in.readUTF(), readText(in)) : null,
+                readText(in),
+                Instant.ofEpochMilli(in.readLong()),
+                Duration.ofMillis(in.readLong()),
+                in.readInt(),
+                Duration.ofMillis(in.readLong()),
+                in.readBoolean());
+    }
+
+    private static void writeText(DataOutputStream out, String text) throws IOException {
+        VersionedEncoding.bytes(out, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static String readText(DataInputStream in) throws IOException {
+        return new String(VersionedEncoding.bytes(in), StandardCharsets.UTF_8);
+    }
+
+    /** Omits the passphrase. */
+    @Override
+    public String toString() {
+        return destination;
+    }
+}

@@ -1,0 +1,148 @@
+package org.trestle.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.trestle.node.BackupTerminal.assertContains;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.backup.BackupCreator;
+import org.trestle.node.backup.schedule.BackupAgeAlarm;
+import org.trestle.node.backup.schedule.BackupScheduleCommands;
+import org.trestle.node.backup.schedule.BackupScheduler;
+import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.upload.InMemoryMembers;
+import org.trestle.node.upload.storage.BlockingAsyncAdapter;
+
+/** Scheduled backups of two members that share a directory, with a clock that the test advances. */
+final class BackupScheduleTest {
+    private final InMemoryMembers members = new InMemoryMembers();
+    private final BackupTerminal terminal = new BackupTerminal();
+    private final MemoryBackupSection section = new MemoryBackupSection();
+    private final List<InMemoryMembers.Member> nodes = List.of(members.add(), members.add());
+    private final List<BackupScheduleCommands> subsystems = new ArrayList<>();
+    private final List<ExecutorService> executors = new ArrayList<>();
+    private Path directory;
+
+    @BeforeEach
+    void start(@TempDir Path data) throws IOException {
+        directory = Files.createDirectory(data.resolve("backups"));
+        BackupCreator creator = new FakeNode(data).backups();
+        creator.add(section);
+        section.notes.put("owner", "note");
+        for (InMemoryMembers.Member member : nodes) {
+            member.level = Cluster.LEVEL_VERIFIED_DATA;
+            ExecutorService executor = BlockingAsyncAdapter.newExecutor("scheduled-backup", 1);
+            BackupScheduleCommands subsystem = new BackupScheduleCommands(
+                    new BackupScheduler(new BackupScheduler.Dependencies(
+                            member,
+                            "node" + (subsystems.size() + 1),
+                            data,
+                            creator,
+                            location -> {
+                                throw new IOException("this test has no bucket");
+                            },
+                            members,
+                            executor,
+                            new SimpleMeterRegistry())),
+                    Runnable::run);
+            subsystem.start();
+            subsystems.add(subsystem);
+            executors.add(executor);
+        }
+        run(0, "backup schedule set " + directory + " --every 1h --keep 2");
+        pass(Duration.ofSeconds(5));
+    }
+
+    @AfterEach
+    void stop() {
+        subsystems.forEach(BackupScheduleCommands::close);
+    }
+
+    private String run(int exit, String line) throws IOException {
+        return terminal.run(new CommandDispatcher(subsystems.get(1).commands()), exit, line);
+    }
+
+    /** Advances the clock, and waits for the backup that is then due. */
+    private void pass(Duration time) {
+        members.advance(time);
+        executors.forEach(
+                executor -> CompletableFuture.runAsync(() -> {}, executor).join());
+    }
+
+    /** Returns the times of day in the names of the backups, and the names of other files. */
+    private List<String> files() throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.map(file -> file.getFileName()
+                            .toString()
+                            .replaceFirst("trestle-[0-9a-f]{8}-20260101-(\\d{4})\\d\\d\\.bak", "$1"))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    private List<Alarm> alarms() {
+        return new BackupAgeAlarm(nodes.get(0).tables(), members::now).now();
+    }
+
+    @Test
+    void theNewestBackupsAreKeptAcrossAChangeOfLeader() throws IOException {
+        String foreign = "trestle-12345678-20200101-000000.bak";
+        Files.createFile(directory.resolve(foreign));
+        pass(Duration.ofMinutes(30));
+        assertEquals(List.of("0000", foreign), files());
+        pass(Duration.ofMinutes(30));
+        nodes.get(0).up = false;
+        pass(Duration.ofHours(1));
+
+        assertEquals(List.of("0100", "0200", foreign), files());
+        assertContains("\"made\":\"2026-01-01T02:00:05Z\",\"node\":\"node2\"", run(0, "backup schedule --json"));
+        assertContains("permanently delete 1 older backup", run(1, "backup schedule set " + directory + " --keep 1"));
+    }
+
+    @Test
+    void incompleteBackupsRaiseTheAlarmAndDoNotDisplaceTheCompleteOne() throws IOException {
+        section.unreadable = List.of("a file");
+        pass(Duration.ofHours(1));
+        assertEquals(List.of(), alarms());
+        pass(Duration.ofHours(1));
+        pass(Duration.ofHours(1));
+        assertEquals(List.of("0000", "0200", "0300"), files());
+        assertContains("lacks 1 item, such as a file", alarms().get(0).description());
+
+        section.unreadable = List.of();
+        pass(Duration.ofHours(1));
+        assertEquals(List.of("0300", "0400"), files());
+        assertEquals(List.of(), alarms());
+    }
+
+    @Test
+    void aFailedBackupIsRetriedBeforeTheNextIsDue() throws IOException {
+        Path moved = Files.move(directory, directory.resolveSibling("moved"));
+        pass(Duration.ofHours(1));
+        assertContains("node1 could not back up to " + directory, run(0, "backup schedule"));
+        assertContains(" cannot write to " + directory, run(1, "backup schedule set " + directory));
+
+        Files.move(moved, directory);
+        pass(Duration.ofMinutes(15));
+        assertEquals(List.of("0000", "0115"), files());
+
+        run(0, "backup schedule off");
+        pass(Duration.ofHours(5));
+        assertEquals(List.of("0000", "0115"), files());
+        assertEquals(List.of(), alarms());
+    }
+}

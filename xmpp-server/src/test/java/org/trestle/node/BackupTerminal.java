@@ -1,0 +1,83 @@
+package org.trestle.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.shell.AtomicFileOutputStream;
+import org.trestle.node.shell.CommandLineInvocation;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.shell.Terminal;
+
+/** A terminal that keeps its files in memory, and answers every prompt with one passphrase. */
+final class BackupTerminal implements Terminal {
+    static final String PASSPHRASE = "correct horse battery";
+
+    private final Map<String, byte[]> files = new HashMap<>();
+    private final StringBuilder shown = new StringBuilder();
+
+    /** Runs a command line, checks its exit code, and returns its output. */
+    String run(CommandDispatcher commands, int exit, String line) throws IOException {
+        shown.setLength(0);
+        assertEquals(
+                exit,
+                commands.run(new CommandLineInvocation("trestle", List.of(line.split(" "))), this),
+                shown::toString);
+        return shown.toString();
+    }
+
+    void rename(String from, String to) {
+        files.put(to, Objects.requireNonNull(files.remove(from)));
+    }
+
+    static void assertContains(String part, String text) {
+        assertTrue(text.contains(part), text);
+    }
+
+    @Override
+    public void out(String text) {
+        shown.append(text);
+    }
+
+    @Override
+    public void err(String text) {
+        shown.append(text);
+    }
+
+    @Override
+    public byte[] file(String name) throws ConsoleException {
+        byte[] content = files.get(name);
+        if (content == null) {
+            throw new ConsoleException("there is no file " + name);
+        }
+        return content;
+    }
+
+    @Override
+    public AtomicFileOutputStream create(String name, boolean replace) {
+        ByteArrayOutputStream content = new ByteArrayOutputStream();
+        return new AtomicFileOutputStream() {
+            @Override
+            public void write(byte[] bytes, int offset, int length) {
+                content.write(bytes, offset, length);
+            }
+
+            @Override
+            public String finish() {
+                files.put(name, content.toByteArray());
+                return name;
+            }
+        };
+    }
+
+    @Override
+    public String secret(String prompt) {
+        return PASSPHRASE;
+    }
+}

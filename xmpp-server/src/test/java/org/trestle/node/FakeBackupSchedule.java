@@ -1,0 +1,36 @@
+package org.trestle.node;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.backup.BackupCreator;
+import org.trestle.node.backup.schedule.BackupScheduleCommands;
+import org.trestle.node.backup.schedule.BackupScheduler;
+import org.trestle.node.upload.storage.BlockingAsyncAdapter;
+import org.trestle.store.blob.DiskBlobStore;
+
+/** The {@code backup schedule} commands of a {@link FakeNode}. A directory stands in for every bucket. */
+final class FakeBackupSchedule {
+    private FakeBackupSchedule() {}
+
+    static BackupScheduleCommands commands(Cluster cluster, BackupCreator creator, Path data) {
+        Cluster upgraded = (Cluster) Proxy.newProxyInstance(
+                Cluster.class.getClassLoader(),
+                new Class<?>[] {Cluster.class},
+                (proxy, method, arguments) -> method.getName().equals("level")
+                        ? Cluster.LEVEL_VERIFIED_DATA
+                        : method.invoke(cluster, arguments));
+        return new BackupScheduleCommands(
+                new BackupScheduler(new BackupScheduler.Dependencies(
+                        upgraded,
+                        "xmpp1",
+                        data,
+                        creator,
+                        location -> new DiskBlobStore(data.resolve("backup-bucket"), () -> Long.MAX_VALUE),
+                        new FrozenTimers(),
+                        BlockingAsyncAdapter.newExecutor("scheduled-backup", 1),
+                        new SimpleMeterRegistry())),
+                Runnable::run);
+    }
+}
