@@ -16,7 +16,7 @@ import org.trestle.testing.SkipPolicy;
  * wait for the first one to finish it.
  */
 final class LastRelease {
-    static final String COMMIT = "f69d8dc0";
+    static final String COMMIT = "69846306";
 
     private static final Path SOURCES =
             NodeProcess.DISTRIBUTION.resolveSibling("released-" + COMMIT).normalize();

@@ -42,7 +42,7 @@ final class ReleasedDataIT {
     /** The first port of the cluster that wrote the data. Its members look for each other there. */
     private static final int BASE = 21000;
 
-    private static final Path SURFACE = Path.of("../xmpp-server/src/test/resources/released/surface-f69d8dc0.txt");
+    private static final Path SURFACES = Path.of("../xmpp-server/src/test/resources/released");
 
     @TempDir
     Path directory;
@@ -134,27 +134,61 @@ final class ReleasedDataIT {
             hasTheSettingsOfLevelFour(node);
         }
         hasTheUserDataOfLevelFour(nodes.get(1));
-        hasTheReleasedRoutesAndMetrics(nodes.get(2));
+        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(2), "watcher", "watcher-password"), "f69d8dc0");
     }
 
     @Test
     void theBackupOfFeatureLevelFourIsRestored() throws Exception {
-        unpack("data-f69d8dc0.tar.gz");
-        Path passphrase = Files.writeString(directory.resolve("passphrase"), "a long passphrase here\n");
+        NodeProcess node = restore("data-f69d8dc0.tar.gz");
+        hasTheSettingsOfLevelFour(node);
+        hasTheUserDataOfLevelFour(node);
+    }
+
+    @Test
+    void featureLevelFive() throws Exception {
+        open("data-69846306.tar.gz");
+        ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
+        for (NodeProcess node : nodes) {
+            content.assertCompleteOn(node, secret("bob@"));
+        }
+        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "69846306");
+
+        // The backup has no account identities. A rollback must tell a new account from a new password nevertheless.
+        nodes.get(1).command("xmpp", "user", "del", "ivan@trestle.test");
+        nodes.get(1).commandWithInput("another\n", "xmpp", "user", "add", "ivan@trestle.test", "--password-file", "-");
+        assertContains(
+                backup(nodes.get(2), "rollback --force"),
+                "users: 1 replaced by another account of the same name (ivan@trestle.test), 2 changed back");
+        new ReleasedStoreContent(directory, nodes.get(0)).assertCompleteOn(nodes.get(1), secret("bob@"));
+    }
+
+    @Test
+    void theBackupOfFeatureLevelFiveIsRestored() throws Exception {
+        NodeProcess node = restore("data-69846306.tar.gz");
+        new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
+    }
+
+    private NodeProcess restore(String archive) throws Exception {
+        unpack(archive);
         NodeProcess node = new NodeProcess(directory.resolve("restored"), "node1", "127.0.0.1", BASE, List.of());
         nodes.add(node);
         node.start();
         node.awaitConsole();
-        Shell.run(
+        backup(node, "restore");
+        return node;
+    }
+
+    /** Runs a command with the released backup, in the directory where a rollback saves the previous state. */
+    private String backup(NodeProcess node, String command) throws Exception {
+        Files.writeString(directory.resolve("passphrase"), "a long passphrase here\n");
+        return Shell.run(
+                "sh",
+                "-c",
+                "cd \"$1\" && \"$2\" " + command + " released.bak --password-file passphrase --node \"$3\"",
+                "sh",
+                directory.toString(),
                 NodeProcess.DISTRIBUTION.resolve("bin/backup").toString(),
-                "restore",
-                directory.resolve("released.bak").toString(),
-                "--password-file",
-                passphrase.toString(),
-                "--node",
                 node.directory().toString());
-        hasTheSettingsOfLevelFour(node);
-        hasTheUserDataOfLevelFour(node);
     }
 
     private void hasTheSettingsOfLevelFour(NodeProcess node) throws Exception {
@@ -214,8 +248,7 @@ final class ReleasedDataIT {
         assertContains(loginWithToken(node, "another-secret-of-thirty-two-characters"), "<failure");
     }
 
-    private static void hasTheReleasedRoutesAndMetrics(NodeProcess node) throws IOException {
-        WebApi api = new WebApi(node, "watcher", "watcher-password");
+    private static void hasTheReleasedRoutesAndMetrics(WebApi api, String release) throws IOException {
         Set<String> present = new TreeSet<>();
         api.get("/metrics")
                 .lines()
@@ -230,7 +263,7 @@ final class ReleasedDataIT {
                 }
             }
         }
-        List<String> released = Files.readAllLines(SURFACE).stream()
+        List<String> released = Files.readAllLines(SURFACES.resolve("surface-" + release + ".txt")).stream()
                 .filter(line -> line.startsWith("metric ") || line.startsWith("route "))
                 .toList();
         assertTrue(released.size() > 150, "the list of released routes and metrics is complete");

@@ -31,6 +31,10 @@ import org.trestle.node.shell.CommandLineInvocation;
  * running node, so {@code ReleasedDataIT} checks those.
  */
 final class ReleasedSurfaceTest {
+    /** This command failed when the list was recorded. Every failure has these fields, and the dialogues check them. */
+    private static final Set<String> FIELDS_OF_A_FAILURE =
+            Set.of("xmpp federation status .error", "xmpp federation status .success");
+
     @TempDir
     Path data;
 
@@ -44,7 +48,7 @@ final class ReleasedSurfaceTest {
     /** Returns the items of one kind from all releases. */
     private static Set<String> released(String kind) throws IOException {
         Set<String> items = new TreeSet<>();
-        for (String release : List.of("b93d099", "f69d8dc0")) {
+        for (String release : List.of("b93d099", "f69d8dc0", "69846306")) {
             try (InputStream file = Objects.requireNonNull(
                     ReleasedSurfaceTest.class.getResourceAsStream("/released/surface-" + release + ".txt"))) {
                 List<String> lines = new String(file.readAllBytes(), StandardCharsets.UTF_8)
@@ -83,7 +87,7 @@ final class ReleasedSurfaceTest {
             String words = line.substring(0, line.indexOf('.')).strip();
             String field = line.substring(line.indexOf('.'));
             String place = field.replace("[]", "/items").replace(".", "/properties/");
-            if (!described(words).contains(place)) {
+            if (!described(words).contains(place) && !FIELDS_OF_A_FAILURE.contains(line)) {
                 gone.add(line);
             }
         }
