@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.security.cert.Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import javax.net.ssl.SSLSocket;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.trestle.deploy.history.HistoryFile;
 
 /** One backup file restores a cluster whose nodes have all lost their disks. */
 @Timeout(600)
@@ -92,6 +94,20 @@ final class BackupIT {
         String file = directory.resolve("night.bak").toString();
         assertTrue(backup(cluster.node(3), "snapshot", file).contains("3 nodes, 1 user, 1 call bridge"));
 
+        Path scheduled = Files.createDirectory(directory.resolve("scheduled"));
+        backup(cluster.node(2), "schedule", "set", scheduled.toString());
+        String latest = Await.until(
+                Await.TIMEOUT,
+                () -> cluster.node(1).command("backup", "schedule"),
+                () -> Pattern.compile("trestle-[0-9a-f]{8}-\\d{8}-\\d{6}")
+                        .matcher(cluster.node(1).command("backup", "schedule"))
+                        .results()
+                        .map(name -> name.group())
+                        .findFirst()
+                        .orElse(null));
+        assertTrue(backup(cluster.node(1), "check", scheduled.resolve(latest).toString())
+                .contains("1 user, 1 call bridge"));
+
         String bundle = bundle();
         for (NodeProcess node : cluster.nodes()) {
             assertTrue(bundle.contains("\n" + node.name() + "/machine.txt\n"), "the bundle includes " + node);
@@ -99,7 +115,8 @@ final class BackupIT {
                     Files.readAllLines(node.directory().resolve("tls/self.key")).get(1);
             assertFalse(bundle.contains(key), "a key of " + node);
         }
-        assertFalse(bundle.contains(secret) || bundle.contains("alice's"), "a secret");
+        assertFalse(
+                bundle.contains(secret) || bundle.contains("alice's") || bundle.contains("correct horse"), "a secret");
 
         for (NodeProcess node : cluster.nodes()) {
             node.kill();
@@ -128,5 +145,9 @@ final class BackupIT {
         Files.delete(Path.of(done.replaceAll(
                 "(?s).* is in (\\S+), with .*", "$1"))); // The rollback saved the previous state in this file.
         closing.add(TestClient.login(cluster.node(1), "alice", "alice's", "a"));
+
+        try (HistoryFile history = new HistoryFile(directory.resolve("history"))) {
+            new BackupFaults(cluster, history).interruptRollback(1);
+        }
     }
 }

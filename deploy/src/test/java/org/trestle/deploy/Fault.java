@@ -222,6 +222,23 @@ enum Fault {
             scene.rollback.finish();
         }
     },
+    INTERRUPTED_ROLLBACK(
+            "runs a rollback of a reused name, which is killed halfway and repeated on another node", false) {
+        @Override
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
+            BackupFaults faults = new BackupFaults(scene.cluster, scene.history);
+            faults.interruptRollback(node);
+            faults.finish();
+        }
+    },
+    RESTORE("takes a backup under writes, which is restored to three new nodes and compared", false) {
+        @Override
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
+            BackupFaults faults = new BackupFaults(scene.cluster, scene.history);
+            faults.restoreToNewNodes(node, HistoriesIT.USERS);
+            faults.finish();
+        }
+    },
     DOUBLE_KILL("is killed, and another one second later; both are started again", false) {
         @Override
         void begin(Environment scene, int node) throws IOException, InterruptedException {

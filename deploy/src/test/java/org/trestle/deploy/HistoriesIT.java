@@ -56,7 +56,7 @@ final class HistoriesIT {
     private static final String DEFAULTS = "trestle.cluster { election = " + 3 * LEASE_MILLIS / 20 + " ms, lease = "
             + LEASE_MILLIS + " ms, submit = " + 5 * LEASE_MILLIS / 2 + " ms }";
 
-    private static final List<String> USERS = List.of("alice", "bob", "carol");
+    static final List<String> USERS = List.of("alice", "bob", "carol");
     private static final long PRESENCE_MILLIS = 300;
     private static final String ROOM = "talk@conference." + TestCluster.DOMAIN;
     private static final Pattern SELF = Pattern.compile("\"self\":\"(\\w+)\"");
