@@ -33,6 +33,7 @@
     <archunit.version>1.5.1</archunit.version>
     <atomix.version>3.1.12</atomix.version>
     <acme4j.version>4.0.0</acme4j.version>
+    <awssdk.version>2.59.7</awssdk.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <config.version>1.4.10</config.version>
     <dnsjava.version>3.7.1</dnsjava.version>
@@ -335,10 +336,49 @@
         <artifactId>HikariCP</artifactId>
         <version>7.1.0</version>
       </dependency>
+      <!-- The AWS SDK uses the JDK's HTTP client, so its other clients are excluded. -->
       <dependency>
-        <groupId>com.github.davidmoten</groupId>
-        <artifactId>aws-lightweight-client-java</artifactId>
-        <version>0.1.24</version>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>s3</artifactId>
+        <version>${awssdk.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>sts</artifactId>
+        <version>${awssdk.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>url-connection-client</artifactId>
+        <version>${awssdk.version}</version>
       </dependency>
       <dependency>
         <groupId>com.unboundid</groupId>

@@ -18,6 +18,7 @@
   <logger name="org.apache.sshd" level="ERROR"/>
   <!-- The node reports an unavailable database itself, once. -->
   <logger name="com.zaxxer.hikari" level="ERROR"/>
+  <logger name="software.amazon.awssdk" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="console"/>
   </root>

@@ -23,6 +23,8 @@ public final class SeaweedFs implements AutoCloseable {
 
     private final Path directory;
     private final int s3Port;
+    private final int tlsPort;
+    private final LoopbackCertificate certificate;
     private final Process process;
 
     /** Starts the server. The test is skipped if {@code weed} is not installed. */
@@ -35,8 +37,10 @@ public final class SeaweedFs implements AutoCloseable {
         Path config = Files.writeString(directory.resolve("s3.json"), """
                 {"identities": [{"name": "test", "credentials": [{"accessKey": "%s", "secretKey": "%s"}],
                                  "actions": ["Admin", "Read", "Write", "List"]}]}""".formatted(ACCESS_KEY, SECRET_KEY));
-        int[] ports = freePorts(8);
+        int[] ports = freePorts(9);
         s3Port = ports[6];
+        tlsPort = ports[8];
+        certificate = LoopbackCertificate.create(directory.resolve("s3.crt"), directory.resolve("s3.key"));
         List<String> command = new ArrayList<>(List.of(
                 "weed",
                 "server",
@@ -47,6 +51,9 @@ public final class SeaweedFs implements AutoCloseable {
                 "-s3",
                 "-s3.config=" + config,
                 "-s3.port.iceberg=0",
+                "-s3.port.https=" + tlsPort,
+                "-s3.cert.file=" + certificate.certificate(),
+                "-s3.key.file=" + certificate.key(),
                 "-master.telemetry=false",
                 "-master.volumeSizeLimitMB=64",
                 "-volume.max=50",
@@ -64,7 +71,7 @@ public final class SeaweedFs implements AutoCloseable {
         createBucket(ports[0], ports[4]);
     }
 
-    private static int[] freePorts(int count) throws IOException {
+    static int[] freePorts(int count) throws IOException {
         List<ServerSocket> sockets = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
@@ -110,6 +117,15 @@ public final class SeaweedFs implements AutoCloseable {
     /** Returns the URL of the bucket. */
     public String url() {
         return "http://127.0.0.1:" + s3Port + "/" + BUCKET;
+    }
+
+    /** Returns the URL of the bucket over TLS. */
+    public String tlsUrl() {
+        return "https://127.0.0.1:" + tlsPort + "/" + BUCKET;
+    }
+
+    public LoopbackCertificate certificate() {
+        return certificate;
     }
 
     @Override

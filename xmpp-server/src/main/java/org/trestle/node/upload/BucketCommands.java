@@ -1,7 +1,9 @@
 package org.trestle.node.upload;
 
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.trestle.auth.ErrorCategory;
@@ -12,18 +14,19 @@ import org.trestle.node.console.CaBundle;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DataLoss;
+import org.trestle.node.console.DataLossGuard;
+import org.trestle.node.console.DestructiveOperationLock;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.store.blob.BlobStore;
+import org.trestle.store.blob.S3CredentialSource;
 import org.trestle.store.blob.S3Location;
 
 /** The {@code xmpp upload s3} commands. */
 final class BucketCommands {
-    /**
-     * The number of stored files that are looked up at a new bucket URL. All must be found before that URL replaces the
-     * old one.
-     */
+    /** The number of files whose size is compared at a new bucket URL. The names of all files are compared. */
     private static final int SAMPLED_FILES = 20;
 
     private final UploadService uploads;
@@ -36,71 +39,141 @@ final class BucketCommands {
         return List.of(
                 CommandDefinition.change(
                         "xmpp upload s3 enable",
-                        "<url> <access-key> [--secret-file FILE] [--region REGION] [--bundle FILE]",
+                        "<url> [<access-key>] [--secret-file FILE] [--token-file FILE] [--credentials SOURCE]"
+                                + " [--region REGION] [--virtual-host] [--bundle FILE] [--force]",
                         "tests an S3 bucket and moves the uploaded files there; bundle: the CA of its certificate",
                         BucketCommands::enable),
                 CommandDefinition.change(
                         "xmpp upload s3 disable",
                         "",
                         "moves the uploaded files from the bucket back to the nodes' disks",
-                        (commands, request) -> commands.disable()),
+                        (commands, request) -> DestructiveOperationLock.run(
+                                commands.uploads.cluster, "xmpp upload s3 disable", commands::disable)),
                 CommandDefinition.change(
                         "xmpp upload s3 remove",
-                        "",
+                        "[--force]",
                         "forgets a disabled bucket and its keys, once it holds no files",
-                        (commands, request) -> commands.remove()));
+                        (commands, request) -> DestructiveOperationLock.run(
+                                commands.uploads.cluster, "xmpp upload s3 remove", () -> commands.remove(request))));
     }
 
     private Stream<UploadRecord> filesInBucket() {
         return uploads.store.all().filter(upload -> upload.state() instanceof UploadRecord.Stored file && file.inS3());
     }
 
-    private Confirmation enable(ConsoleRequest request) throws ConsoleException, IOException {
-        if (uploads.cluster.level() < Cluster.RESOURCE_LIMITS) {
+    private List<UploadRecord> filesOnlyInBucket() {
+        return filesInBucket()
+                .filter(upload ->
+                        Objects.requireNonNull(upload.stored()).holders().isEmpty())
+                .toList();
+    }
+
+    Confirmation enable(ConsoleRequest request) throws ConsoleException, IOException {
+        requireLevel(Cluster.RESOURCE_LIMITS);
+        S3Location location = location(request);
+        if (!location.hasPermanentKeys()) {
+            requireLevel(Cluster.LEVEL_VERIFIED_DATA);
+        }
+        BlobStore target;
+        try {
+            target = uploads.bucket.open(location);
+            uploads.bucket.probe(target);
+        } catch (IOException unusable) {
+            throw unusable(unusable);
+        }
+        DestructiveOperationLock.run(uploads.cluster, "xmpp upload s3 enable", () -> {
+            DataLossGuard.check(uploads.cluster, request, () -> lossOfEnabling(location, target));
+            return Await.appliedEverywhere(
+                    uploads.cluster, uploads.settings.save(new UploadSettingsStore.Bucket(location, true)));
+        });
+        String enabled = "new files are stored in " + location
+                + ", and the others are moving there; \"xmpp upload status\" shows the progress";
+        return target.keepsDeletedContent()
+                ? Confirmation.of(
+                        enabled,
+                        "the bucket keeps deleted files as old versions; allow the key to list and delete versions, or"
+                                + " let a lifecycle rule expire them")
+                : Confirmation.of(enabled);
+    }
+
+    private void requireLevel(int level) throws ConsoleException {
+        if (uploads.cluster.level() < level) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT, "a node still runs an older release; upgrade all nodes first");
         }
+    }
+
+    private static S3Location location(ConsoleRequest request) throws ConsoleException, IOException {
         String bundle = request.option("--bundle");
         String trust = bundle == null ? "" : CaBundle.read(request, bundle);
-        S3Location location;
+        String accessKey = request.argumentOrNull(1);
+        boolean hasToken = request.has("--token-file");
         try {
+            S3Location place = S3Location.of(
+                    request.argument(0), request.option("--region"), request.has("--virtual-host"), trust);
+            S3CredentialSource source =
+                    S3CredentialSource.of(Objects.requireNonNullElse(request.option("--credentials"), "keys"));
+            if (source != S3CredentialSource.KEYS) {
+                if (accessKey != null || hasToken || request.has("--secret-file")) {
+                    throw new ConsoleException("--credentials " + source.id() + " takes no keys and no token");
+                }
+                return place.withSource(source);
+            }
+            if (accessKey == null) {
+                throw new ConsoleException(
+                        "give the access key after the URL, or use --credentials file, web-identity, container or instance");
+            }
             // The arguments are checked first, so that a mistake in them is reported before the prompt for the secret.
-            S3Location.of(request.argument(0), request.option("--region"), request.argument(1), "unknown", trust);
-            location = S3Location.of(
-                    request.argument(0),
-                    request.option("--region"),
-                    request.argument(1),
+            place.withKeys(accessKey, "unknown", "");
+            return place.withKeys(
+                    accessKey,
                     request.secret("--secret-file", "secret key", false),
-                    trust);
+                    hasToken ? request.secret("--token-file", "session token", false) : "");
         } catch (IllegalArgumentException invalid) {
             throw new ConsoleException(String.valueOf(invalid.getMessage()), invalid);
         }
-        verify(location);
-        Await.appliedEverywhere(uploads.cluster, uploads.settings.save(new UploadSettingsStore.Bucket(location, true)));
-        return Confirmation.of("new files are stored in " + location
-                + ", and the others are moving there; \"xmpp upload status\" shows the progress");
     }
 
-    private void verify(S3Location location) throws ConsoleException {
+    private DataLoss lossOfEnabling(S3Location location, BlobStore target) throws ConsoleException {
+        UploadSettingsStore.Bucket current = uploads.settings.bucket();
+        // Files that are on their way back to the disks count too, because enabling a bucket drops their local copies.
+        List<UploadRecord> files = filesInBucket().toList();
+        if (files.isEmpty()) {
+            return DataLoss.NONE;
+        }
+        if (current != null && current.location().url().equals(location.url())) {
+            return uploads.contents.ownsBucket()
+                    ? DataLoss.NONE
+                    : DataLoss.of("up to " + files.size() + " files of the cluster that this one was restored from or"
+                            + " has left, as soon as they expire or are deleted here");
+        }
+        Map<String, Long> missing = new HashMap<>();
+        files.forEach(
+                upload -> missing.put(Objects.requireNonNull(upload.stored()).blob(), upload.size()));
         try {
-            BlobStore target = uploads.bucket.open(location);
-            uploads.bucket.probe(target);
-            UploadSettingsStore.Bucket current = uploads.settings.bucket();
-            if (current != null && current.location().url().equals(location.url())) {
-                return;
-            }
-            for (UploadRecord upload : filesInBucket().limit(SAMPLED_FILES).toList()) {
-                if (target.size(Objects.requireNonNull(upload.stored()).blob()) != upload.size()) {
-                    throw new ConsoleException(
-                            ErrorCategory.CONFLICT,
-                            location
-                                    + " lacks files that are in the current bucket; copy the objects there first, or move them to the disks with \"xmpp upload s3 disable\"");
+            Map<String, Long> sample = new HashMap<>();
+            target.list(blob -> {
+                Long size = missing.remove(blob);
+                if (size != null && sample.size() < SAMPLED_FILES) {
+                    sample.put(blob, size);
+                }
+            });
+            for (Map.Entry<String, Long> file : sample.entrySet()) {
+                if (target.size(file.getKey()) != file.getValue()) {
+                    missing.put(file.getKey(), file.getValue());
                 }
             }
         } catch (IOException unusable) {
-            throw new ConsoleException(
-                    "cannot use the bucket: " + FailureCauses.describe(unusable) + "; nothing was changed", unusable);
+            throw unusable(unusable);
         }
+        String lacked = " that " + location + " lacks (copy the objects there first, or move them to the disks with"
+                + " \"xmpp upload s3 disable\")";
+        return DataLoss.of(missing.size(), "uploaded file" + lacked, "uploaded files" + lacked);
+    }
+
+    private static ConsoleException unusable(IOException failure) {
+        return new ConsoleException(
+                "cannot use the bucket: " + FailureCauses.describe(failure) + "; nothing was changed", failure);
     }
 
     private UploadSettingsStore.Bucket configured() throws ConsoleException {
@@ -121,20 +194,22 @@ final class BucketCommands {
                 "the files are moving back to the nodes' disks; \"xmpp upload status\" shows the progress");
     }
 
-    private Confirmation remove() throws ConsoleException {
+    Confirmation remove(ConsoleRequest request) throws ConsoleException {
         UploadSettingsStore.Bucket bucket = configured();
         if (bucket.enabled()) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT, "the bucket is in use; run \"xmpp upload s3 disable\" first");
         }
-        long files = filesInBucket().count();
-        if (files > 0) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "the bucket still holds " + files
-                            + " files; wait until \"xmpp upload status\" shows none in S3, or delete them");
-        }
+        String waiting = " that only the bucket holds (\"xmpp upload status\" shows how many are still to move)";
+        DataLossGuard.check(
+                uploads.cluster,
+                request,
+                () -> DataLoss.of(filesOnlyInBucket().size(), "uploaded file" + waiting, "uploaded files" + waiting));
         Await.appliedEverywhere(uploads.cluster, uploads.settings.removeBucket());
+        if (request.has(DataLossGuard.FORCE)) {
+            // The bucket is forgotten first, so that the deletion of the records leaves their objects in place.
+            Await.done(uploads.store.delete(filesOnlyInBucket()), Await.CHANGE_TIMEOUT);
+        }
         return Confirmation.of("the bucket " + bucket.location() + " and its keys are forgotten");
     }
 }

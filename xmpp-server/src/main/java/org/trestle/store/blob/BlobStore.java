@@ -38,6 +38,11 @@ public interface BlobStore {
     /** Checks cheaply that the store can be reached. A local store has nothing to check. */
     default void ping() throws IOException {}
 
+    /** Returns whether the content of a blob that this object has deleted remains in the store, as an old version. */
+    default boolean keepsDeletedContent() {
+        return false;
+    }
+
     /** Returns the name if it is valid, and throws {@link IllegalArgumentException} otherwise. */
     static String checkName(String name) {
         if (!NAME.matcher(name).matches()) {

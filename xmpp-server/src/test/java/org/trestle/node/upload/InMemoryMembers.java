@@ -45,7 +45,7 @@ public final class InMemoryMembers implements Timers {
     /** One member. The first member that is up leads. */
     public final class Member implements Cluster, NodeRpc {
         public volatile boolean up = true;
-        public volatile int level = Cluster.RESOURCE_LIMITS;
+        public volatile int level = Cluster.LEVEL_VERIFIED_DATA;
 
         private final NodeId id = new NodeId("%016x".formatted(members.size() + 1));
         private final Map<String, Function<byte[], CompletionStage<byte[]>>> handlers = new ConcurrentHashMap<>();

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -24,18 +25,22 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.net.http.HttpLimits;
+import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.store.MemberRemovalGuard;
 import org.trestle.node.upload.catalog.UploadPolicy;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.node.upload.catalog.UploadStore;
+import org.trestle.store.blob.S3CredentialSource;
 import org.trestle.store.blob.S3Location;
 import org.trestle.xmpp.feature.FileTransferEndpoints;
 
@@ -295,6 +300,49 @@ final class UploadReplicationTest {
         assertEquals(1, cluster.objectsInBucket());
         useBucket(true);
         cluster.members.await("the object is deleted", Duration.ofHours(6), () -> cluster.objectsInBucket() == 0);
+    }
+
+    /** Returns a request for {@code xmpp upload s3}. The test's bucket is a directory, whatever the URL names. */
+    private static ConsoleRequest request(String url, boolean force) {
+        return new ConsoleRequest(
+                List.of(url),
+                force ? Map.of("--credentials", "file", "--force", "") : Map.of("--credentials", "file"),
+                null);
+    }
+
+    private static void assertRefused(String loss, Executable command) {
+        String message =
+                String.valueOf(assertThrows(ConsoleException.class, command).getMessage());
+        assertTrue(message.contains(loss) && message.endsWith("--force"), message);
+    }
+
+    @Test
+    void commandsThatWouldLoseFilesInTheBucketNeedForce() throws Exception {
+        UploadService service = cluster.node(0).service;
+        BucketCommands commands = new BucketCommands(service);
+        useBucket(true);
+        cluster.node(0).upload("a", null, CONTENT);
+        commands.enable(request("https://s3.example.com/copy", false));
+        assertEquals(
+                S3CredentialSource.FILE, service.settings.bucket().location().source());
+
+        cluster.await("the owners are recorded", () -> !service.settings.ownsBucket(List.of()));
+        cluster.members.tables.commit(Change.of()
+                .put("upload-bucket", "owners", "[ffffffffffffffff]".getBytes(UTF_8))
+                .build());
+        assertRefused("was restored from", () -> commands.enable(request("https://s3.example.com/copy", false)));
+
+        cluster.bucket.delete(onlyFile().blob());
+        assertRefused("1 uploaded file that", () -> commands.enable(request("https://s3.example.com/empty", false)));
+        assertEquals(
+                "https://s3.example.com/copy/",
+                service.settings.bucket().location().url());
+        commands.enable(request("https://s3.example.com/empty", true));
+
+        useBucket(false);
+        assertRefused("1 uploaded file that only the bucket holds", () -> commands.remove(request("", false)));
+        commands.remove(request("", true));
+        assertEquals(List.of(), service.store.all().toList());
     }
 
     @Test

@@ -2,10 +2,13 @@ package org.trestle.node.upload.catalog;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.DataInputStream;
+import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -13,6 +16,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.store.blob.S3CredentialSource;
 import org.trestle.store.blob.S3Location;
 
 /** Stores the upload policy and the S3 bucket settings in the replicated state. Thread-safe. */
@@ -55,19 +59,25 @@ public final class UploadSettingsStore {
 
     public @Nullable Bucket bucket() {
         Row row = tables.get(BUCKET_TABLE, KEY);
-        return row == null
-                ? null
-                : BUCKET_FORMAT.read(
-                        row.value(),
-                        in -> new Bucket(
-                                new S3Location(
-                                        in.readUTF(),
-                                        in.readUTF(),
-                                        in.readUTF(),
-                                        in.readUTF(),
-                                        in.readUTF(),
-                                        new String(VersionedEncoding.bytes(in), UTF_8)),
-                                in.readBoolean()));
+        return row == null ? null : BUCKET_FORMAT.read(row.value(), UploadSettingsStore::readBucket);
+    }
+
+    private static Bucket readBucket(DataInputStream in) throws IOException {
+        S3Location location = new S3Location(
+                in.readUTF(),
+                in.readUTF(),
+                in.readUTF(),
+                in.readUTF(),
+                in.readUTF(),
+                new String(VersionedEncoding.bytes(in), UTF_8));
+        boolean enabled = in.readBoolean();
+        if (in.available() > 0) {
+            S3CredentialSource source = S3CredentialSource.of(in.readUTF());
+            location = source == S3CredentialSource.KEYS
+                    ? location.withKeys(location.accessKey(), location.secretKey(), in.readUTF())
+                    : location.withSource(source);
+        }
+        return new Bucket(location, enabled);
     }
 
     /** Saves the bucket. Enabling it also makes this cluster its {@linkplain #ownsBucket owner}. */
@@ -84,6 +94,10 @@ public final class UploadSettingsStore {
             }
             VersionedEncoding.bytes(out, location.trust().getBytes(UTF_8));
             out.writeBoolean(bucket.enabled());
+            if (!location.hasPermanentKeys()) {
+                out.writeUTF(location.source().id());
+                out.writeUTF(location.sessionToken());
+            }
         });
         Change.Builder change = Change.of().put(BUCKET_TABLE, KEY, value);
         return tables.commit((bucket.enabled() ? change.delete(BUCKET_TABLE, OWNERS_KEY) : change).build());
@@ -110,7 +124,9 @@ public final class UploadSettingsStore {
         byte[] value = members.stream().sorted().toList().toString().getBytes(UTF_8);
         return bucket() == null || !ownsBucket(members) || (row != null && Arrays.equals(row.value(), value))
                 ? CompletableFuture.completedFuture(null)
-                : tables.commit(Change.of().put(BUCKET_TABLE, OWNERS_KEY, value).build());
+                : tables.commit(Change.of()
+                        .put(BUCKET_TABLE, OWNERS_KEY, value, row == null ? Change.ABSENT : row.version())
+                        .build());
     }
 
     public CompletionStage<Tables.Outcome> removeBucket() {
@@ -123,7 +139,11 @@ public final class UploadSettingsStore {
     /** Returns the secrets that support bundles must not contain. */
     public List<String> secrets() {
         Bucket bucket = bucket();
-        return bucket == null ? List.of() : List.of(bucket.location().secretKey());
+        return bucket == null
+                ? List.of()
+                : Stream.of(bucket.location().secretKey(), bucket.location().sessionToken())
+                        .filter(secret -> !secret.isEmpty())
+                        .toList();
     }
 
     /** Calls {@code changed}, which must not block, after each change. */
