@@ -15,6 +15,9 @@ import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
+import org.trestle.node.console.DataLoss;
+import org.trestle.node.console.DataLossGuard;
+import org.trestle.node.console.DestructiveOperationLock;
 import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.console.HealthCheckCategory;
 import org.trestle.node.console.OutputFields;
@@ -136,7 +139,8 @@ public final class PostgresCommands implements Subsystem {
                         "xmpp store postgres disable",
                         "[--force]",
                         "disconnects the archives' database, and leaves its tables in place",
-                        PostgresCommands::disable));
+                        (commands, request) -> DestructiveOperationLock.run(
+                                commands.cluster, "xmpp store postgres disable", () -> commands.disable(request))));
     }
 
     private Status status() {
@@ -166,11 +170,17 @@ public final class PostgresCommands implements Subsystem {
         } catch (IllegalArgumentException invalid) {
             throw new ConsoleException(String.valueOf(invalid.getMessage()), invalid);
         }
-        try {
-            commit(control.prepare(new PostgresSettings(location, keepDays), request.has("--force")));
-        } catch (PostgresAdminOperations.RefusedException refused) {
-            throw new ConsoleException(ErrorCategory.CONFLICT, refused.getMessage() + "; nothing was changed", refused);
-        }
+        DestructiveOperationLock.run(cluster, "xmpp store postgres enable", () -> {
+            try {
+                String loss = control.lossOfUsing(location);
+                DataLossGuard.confirm(request, loss == null ? DataLoss.NONE : DataLoss.of(loss));
+                commit(control.prepare(new PostgresSettings(location, keepDays), request.has(DataLossGuard.FORCE)));
+                return true;
+            } catch (PostgresAdminOperations.RefusedException refused) {
+                throw new ConsoleException(
+                        ErrorCategory.CONFLICT, refused.getMessage() + "; nothing was changed", refused);
+            }
+        });
         return Confirmation.of(
                 "the archives are being copied to " + location + "; \"xmpp store postgres status\" shows the progress");
     }
@@ -180,13 +190,21 @@ public final class PostgresCommands implements Subsystem {
             throw new ConsoleException(
                     ErrorCategory.MISSING, "no database is configured; \"xmpp store postgres enable\" sets one");
         }
+        // The change is built before the count, so that it fails if records are evicted in between.
+        Change disconnect = control.disconnect();
+        DataLossGuard.check(cluster, request, this::evictedMessages);
+        commit(disconnect);
+        return Confirmation.of("the database is disconnected; its tables still contain messages, and"
+                + " \"xmpp store postgres enable\" connects it again");
+    }
+
+    private DataLoss evictedMessages() throws ConsoleException {
+        String where = " from this cluster, which only the database holds";
         try {
-            commit(control.disconnect(request.has("--force")));
-        } catch (PostgresAdminOperations.RefusedException refused) {
-            throw new ConsoleException(ErrorCategory.CONFLICT, String.valueOf(refused.getMessage()), refused);
+            return DataLoss.of(control.evictedRecords(), "archived message" + where, "archived messages" + where);
+        } catch (PostgresAdminOperations.RefusedException unusable) {
+            throw new ConsoleException(ErrorCategory.BUSY, String.valueOf(unusable.getMessage()), unusable);
         }
-        return Confirmation.of(
-                "the database is disconnected; its tables still contain messages, so drop them when you no longer need them");
     }
 
     private void commit(Change change) throws ConsoleException {

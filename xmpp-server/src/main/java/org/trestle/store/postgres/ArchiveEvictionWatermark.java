@@ -16,11 +16,21 @@ import org.trestle.cluster.api.VersionedEncoding;
  */
 record ArchiveEvictionWatermark(long time, long sequence, long version) {
     static final String KEY = "horizon";
+    private static final String FORMER_KEY = "former-horizon";
 
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     static ArchiveEvictionWatermark of(Tables tables) {
-        Row row = tables.get(PostgresSettings.TABLE, KEY);
+        return read(tables, KEY);
+    }
+
+    /** Returns the highest horizon at which a database was disconnected. */
+    static ArchiveEvictionWatermark former(Tables tables) {
+        return read(tables, FORMER_KEY);
+    }
+
+    private static ArchiveEvictionWatermark read(Tables tables, String key) {
+        Row row = tables.get(PostgresSettings.TABLE, key);
         return row == null
                 ? new ArchiveEvictionWatermark(0, 0, Change.ABSENT)
                 : FORMAT.read(
@@ -32,10 +42,22 @@ record ArchiveEvictionWatermark(long time, long sequence, long version) {
      * since this instance was read.
      */
     Change.Builder replace(Change.Builder change, long newTime, long newSequence) {
-        byte[] value = FORMAT.write(out -> {
-            out.writeLong(newTime);
-            out.writeLong(newSequence);
+        return change.put(PostgresSettings.TABLE, KEY, encode(newTime, newSequence), version);
+    }
+
+    /** Adds a write to {@code change} that raises the {@linkplain #former former horizon} to this one. */
+    Change.Builder keepAsFormer(Change.Builder change, Tables tables) {
+        ArchiveEvictionWatermark former = former(tables);
+        return change.put(
+                PostgresSettings.TABLE,
+                FORMER_KEY,
+                encode(Math.max(time, former.time), Math.max(sequence, former.sequence)));
+    }
+
+    private static byte[] encode(long time, long sequence) {
+        return FORMAT.write(out -> {
+            out.writeLong(time);
+            out.writeLong(sequence);
         });
-        return change.put(PostgresSettings.TABLE, KEY, value, version);
     }
 }

@@ -33,19 +33,28 @@ public interface PostgresAdminOperations {
     Instant evictedBefore();
 
     /**
+     * Returns what using this database would destroy, as the object of "this would delete", or null if it would destroy
+     * nothing. Refuses a database that this cluster cannot use at all.
+     */
+    @Nullable
+    String lossOfUsing(PostgresLocation location) throws RefusedException;
+
+    /**
      * Creates or migrates the PostgreSQL tables, and returns the change to the replicated state that makes the cluster
      * use them.
      *
-     * @param force whether to accept a database that would otherwise be refused: one that has lost records, or one that
-     *     belongs to the cluster that this node has left
+     * @param force whether to accept the {@linkplain #lossOfUsing loss}, or a database that has missed deletions
      */
     Change prepare(PostgresSettings settings, boolean force) throws RefusedException;
 
+    /** Counts the records that the nodes have evicted. If there can be any, it asks the configured database. */
+    long evictedRecords() throws RefusedException;
+
     /**
-     * Returns the change that disconnects the database. If some records exist only in the database, this requires
-     * {@code force}, and those records are lost.
+     * Returns the change that disconnects the database, after which users cannot read the evicted records. The change
+     * fails if more records are evicted before it is committed.
      */
-    Change disconnect(boolean force) throws RefusedException;
+    Change disconnect();
 
     /** Connects to the database, checks that this cluster may use it, and returns what it holds. */
     Usage inspect(PostgresLocation location) throws RefusedException;

@@ -6,8 +6,11 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.postgresql.ds.PGSimpleDataSource;
+import org.postgresql.ssl.DefaultJavaSSLFactory;
 import org.trestle.cluster.api.FailureCauses;
 
 /** A pool of connections to one database. Its methods block. Thread-safe. */
@@ -52,7 +55,18 @@ final class PostgresDatabase implements AutoCloseable {
 
     private static PGSimpleDataSource source(PostgresLocation location) {
         PGSimpleDataSource source = new PGSimpleDataSource();
-        source.setUrl("jdbc:" + location.url());
+        source.setUrl("jdbc:" + location.address());
+        source.setSslMode(location.sslMode());
+        String ca = location.parameter("sslrootcert");
+        if (PostgresLocation.SYSTEM_CA.equals(ca)) {
+            source.setSslfactory(DefaultJavaSSLFactory.class.getName());
+        } else if (ca != null) {
+            source.setSslRootCert(ca);
+        }
+        // Named prepared statements belong to a session, which a pooler such as PgBouncer may change after each
+        // transaction.
+        source.setPrepareThreshold(
+                Integer.parseInt(Objects.requireNonNullElse(location.parameter("prepareThreshold"), "0")));
         source.setUser(location.user());
         source.setPassword(location.password());
         source.setApplicationName("trestle");
@@ -73,7 +87,7 @@ final class PostgresDatabase implements AutoCloseable {
     static <T> T once(PostgresLocation location, Work<T> work) throws SQLException {
         try (Connection connection = source(location).getConnection()) {
             connection.setAutoCommit(false);
-            SqlSession sql = new SqlSession(connection);
+            SqlSession sql = begin(connection, location);
             PostgresSchema.migrate(sql, PostgresSchema.MIGRATIONS);
             T result = work.run(sql);
             connection.commit();
@@ -83,6 +97,17 @@ final class PostgresDatabase implements AutoCloseable {
         }
     }
 
+    /** Begins a transaction. It selects the schema itself, because a pooler keeps no settings of a session. */
+    private static SqlSession begin(Connection connection, PostgresLocation location) throws SQLException {
+        SqlSession sql = new SqlSession(connection);
+        String schema = location.parameter("currentSchema");
+        if (schema != null) {
+            // SET takes no parameters. PostgresLocation admits only letters, digits and underscores in the name.
+            sql.update("SET LOCAL search_path TO \"" + schema.toLowerCase(Locale.ROOT) + "\"");
+        }
+        return sql;
+    }
+
     PostgresLocation location() {
         return location;
     }
@@ -90,13 +115,12 @@ final class PostgresDatabase implements AutoCloseable {
     /** Runs a transaction. The pool rolls it back if it fails. */
     <T> T transaction(Work<T> work) throws SQLException {
         try (Connection connection = pool.getConnection()) {
-            SqlSession sql = new SqlSession(connection);
             if (!migrated) {
-                PostgresSchema.migrate(sql, PostgresSchema.MIGRATIONS);
+                PostgresSchema.migrate(begin(connection, location), PostgresSchema.MIGRATIONS);
                 connection.commit();
                 migrated = true;
             }
-            T result = work.run(sql);
+            T result = work.run(begin(connection, location));
             connection.commit();
             return result;
         }

@@ -1,10 +1,13 @@
 package org.trestle.store.postgres;
 
-import java.net.URL;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A database and the credentials for it.
@@ -21,7 +24,12 @@ public record PostgresLocation(String url, String user, String password) {
      * load classes or write files.
      */
     private static final Pattern PARAMETER = Pattern.compile(
-            "sslmode=(disable|allow|prefer|require|verify-ca|verify-full)|sslrootcert=/[\\w./-]+|currentSchema=\\w{1,63}|targetServerType=primary");
+            "sslmode=(disable|allow|prefer|require|verify-ca|verify-full)|sslrootcert=(system|/[\\w./-]+)"
+                    + "|currentSchema=\\w{1,63}|prepareThreshold=\\d{1,4}"
+                    + "|targetServerType=primary|target_session_attrs=(primary|read-write)");
+
+    /** The value of {@code sslrootcert} that selects the host's trust store. */
+    static final String SYSTEM_CA = "system";
 
     /** Validates an operator's URL. The message of an {@link IllegalArgumentException} never quotes it, as it may contain a secret. */
     public static PostgresLocation of(String text, String user, String password) {
@@ -37,13 +45,46 @@ public record PostgresLocation(String url, String user, String password) {
         String parameters = url.group(2);
         if (parameters != null && !Stream.of(parameters.split("&", -1)).allMatch(PARAMETER.asMatchPredicate())) {
             throw new IllegalArgumentException(
-                    "the URL may have only the parameters sslmode (such as verify-full), sslrootcert (an absolute path) and currentSchema");
+                    "the URL may have only the parameters sslmode (such as verify-full), sslrootcert (an absolute path, or system), currentSchema and prepareThreshold");
         }
         if (user.isBlank() || user.length() > 256 || password.length() > 1024) {
             throw new IllegalArgumentException("the user name is empty, or the user name or the password is too long");
         }
-        return new PostgresLocation(
+        PostgresLocation location = new PostgresLocation(
                 "postgresql://" + url.group(1) + (parameters == null ? "" : "?" + parameters), user, password);
+        if (SYSTEM_CA.equals(location.parameter("sslrootcert"))
+                && !location.sslMode().equals("verify-full")) {
+            throw new IllegalArgumentException(
+                    "sslrootcert=system requires sslmode=verify-full, because anybody can get a certificate from a public CA");
+        }
+        return location;
+    }
+
+    /** Returns the URL without its parameters. */
+    String address() {
+        return url.split("\\?", 2)[0];
+    }
+
+    /** Returns the last value of a parameter of the URL, or null if it has none. */
+    @Nullable
+    String parameter(String name) {
+        return Stream.of(url.split("[?&]", -1))
+                .skip(1)
+                .filter(parameter -> parameter.startsWith(name + "="))
+                .map(parameter -> parameter.substring(name.length() + 1))
+                .reduce((first, second) -> second)
+                .orElse(null);
+    }
+
+    /**
+     * Returns the mode that makes the JDBC driver behave like libpq. Unlike the driver, libpq verifies the server in the
+     * mode {@code require} if it has a CA file.
+     */
+    String sslMode() {
+        String ca = parameter("sslrootcert");
+        String mode = Objects.requireNonNullElse(parameter("sslmode"), SYSTEM_CA.equals(ca) ? "verify-full" : "prefer");
+        boolean hasCa = ca != null || Files.exists(Path.of(System.getProperty("user.home"), ".postgresql", "root.crt"));
+        return mode.equals("require") && hasCa ? "verify-ca" : mode;
     }
 
     @Override

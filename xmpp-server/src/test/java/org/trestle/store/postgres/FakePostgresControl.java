@@ -20,7 +20,17 @@ public final class FakePostgresControl implements PostgresAdminOperations {
     }
 
     @Override
-    public Change disconnect(boolean force) {
+    public @Nullable String lossOfUsing(PostgresLocation location) {
+        return null;
+    }
+
+    @Override
+    public long evictedRecords() {
+        return 2_000_000;
+    }
+
+    @Override
+    public Change disconnect() {
         return Change.of().delete(PostgresSettings.TABLE, PostgresSettings.KEY).build();
     }
 

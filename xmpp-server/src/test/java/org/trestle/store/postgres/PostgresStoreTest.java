@@ -2,6 +2,7 @@ package org.trestle.store.postgres;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -26,7 +27,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Tables;
@@ -42,6 +47,7 @@ import org.trestle.store.StoreOperation;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.replica.StoreCluster;
 import org.trestle.store.replica.StoreLimits;
+import org.trestle.testing.LoopbackCertificate;
 import org.trestle.testing.PostgresServer;
 
 /** The conformance suite with every archived record evicted to a real PostgreSQL, and the behavior that is specific to it. */
@@ -157,7 +163,7 @@ final class PostgresStoreTest extends StoreConformance {
                 await(store.query(ArchiveQuery.of(ALICE).build())).records().stream()
                         .map(ArchiveRecord::id)
                         .toList());
-        assertThrows(PostgresAdminOperations.RefusedException.class, () -> administration.disconnect(false));
+        assertEquals(2, administration.evictedRecords());
 
         server.stop();
         write(ALICE, "e");
@@ -289,10 +295,9 @@ final class PostgresStoreTest extends StoreConformance {
         afterWrite();
         try (StoreCluster other = new StoreCluster(directory, 1)) {
             await(other.node(0).store.write().add(new StoreOperation.Clear()).commit());
-            assertThrows(
-                    PostgresAdminOperations.RefusedException.class,
-                    () -> new PostgresAdministration(other.node(0).store, other.node(0).cluster)
-                            .prepare(settings, true));
+            String message = refusalOf(() ->
+                    new PostgresAdministration(other.node(0).store, other.node(0).cluster).prepare(settings, true));
+            assertTrue(message.contains("another cluster") && !message.contains("drop"), message);
             ArchiveShipper intruder = new ArchiveShipper(other.node(0).store, other.node(0).tables);
             assertThrows(
                     SQLException.class,
@@ -302,6 +307,139 @@ final class PostgresStoreTest extends StoreConformance {
                             PostgresDatabase.RESPONSE_TIMEOUT));
         }
         assertEquals("a", read(ArchiveQuery.of(ALICE)));
+    }
+
+    private static String refusalOf(Executable operation) {
+        return String.valueOf(assertThrows(PostgresAdminOperations.RefusedException.class, operation)
+                .getMessage());
+    }
+
+    private static PostgresLocation location(String url) {
+        return PostgresLocation.of(url, PostgresServer.USER, PostgresServer.PASSWORD);
+    }
+
+    private void use(String url) {
+        database.close();
+        settings = new PostgresSettings(location(url), 7);
+        database = new PostgresDatabase(settings.location());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aClusterReconnectsToItsOwnDatabase(boolean disconnectedByAnEarlierRelease) throws Exception {
+        write(ALICE, "a", "b");
+        write(BOB, "x");
+        afterWrite();
+        String loss = administration.lossOfUsing(newDatabase().location());
+        assertTrue(String.valueOf(loss).startsWith("3 archived messages before"), loss);
+
+        await(tables.commit(administration.disconnect()));
+        if (disconnectedByAnEarlierRelease) {
+            await(tables.commit(
+                    Change.of().delete(PostgresSettings.TABLE, "former-horizon").build()));
+        }
+        write(ALICE, "c");
+        await(store.write().deleteOwner(BOB.owner()).commit());
+        assertEquals("c", read(ArchiveQuery.of(ALICE)));
+
+        assertNull(administration.lossOfUsing(settings.location()));
+        enable();
+        cluster.runUntil(() -> tier.problem() == null);
+        assertEquals("abc", read(ArchiveQuery.of(ALICE)));
+        assertEquals("", read(ArchiveQuery.of(BOB)));
+    }
+
+    @Test
+    void aDatabaseThatHasMissedForgottenDeletionsIsRefused() throws Exception {
+        write(BOB, "x");
+        afterWrite();
+        await(tables.commit(administration.disconnect()));
+        await(store.write().deleteOwner(BOB.owner()).commit());
+        cluster.advance(Duration.ofDays(40));
+        write(ALICE, "a");
+        cluster.runUntil(() ->
+                await(store.locally(copy -> copy.completeEngine().scan(0, 0, 1).forgottenThrough(), 0L)) > 0);
+        String message = refusalOf(this::enable);
+        assertTrue(message.contains("deleted messages would reappear"), message);
+    }
+
+    @Test
+    void aFailoverToALaggingStandbyLosesNothing() throws Exception {
+        try (PostgresServer standby = server.newStandby()) {
+            use(settings.location().url().replace("://", "://" + standby.address() + ","));
+            write(ALICE, "a");
+            afterWrite();
+            String schema = settings.location().parameter("currentSchema");
+            cluster.runUntil(() -> holds(standby, "(SELECT count(*) FROM " + schema + ".trestle_records) = 1"));
+            standby.execute("ALTER SYSTEM SET primary_conninfo = ''");
+            standby.execute("SELECT pg_reload_conf()");
+            cluster.runUntil(() -> holds(standby, "NOT EXISTS (SELECT FROM pg_stat_wal_receiver)"));
+            write(ALICE, "b", "c");
+            assertEquals("abc", read(ArchiveQuery.of(ALICE)));
+
+            server.stop();
+            write(ALICE, "d");
+            assertTrue(holds(standby, "(SELECT count(*) FROM " + schema + ".trestle_records) = 1"));
+            standby.promote();
+            cluster.runUntil(() -> holds(standby, "(SELECT count(*) FROM " + schema + ".trestle_records) = 4"));
+            cluster.runUntil(() -> tier.problem() == null);
+            assertEquals("abcd", read(ArchiveQuery.of(ALICE)));
+        }
+    }
+
+    private static boolean holds(PostgresServer server, String condition) {
+        try {
+            server.execute("DO $$ BEGIN ASSERT " + condition + "; END $$");
+            return true;
+        } catch (IOException isFalse) {
+            return false;
+        }
+    }
+
+    @Test
+    void worksBehindPgBouncerInTransactionMode() throws Exception {
+        use(settings.location().url().replace(server.address(), server.startPooler()));
+        // By default, the driver would name a prepared statement when it is used for the fifth time.
+        for (int i = 1; i <= 8; i++) {
+            write(ALICE, "a");
+            afterWrite();
+            assertEquals("a".repeat(i), read(ArchiveQuery.of(ALICE)));
+        }
+        assertNull(tier.problem());
+        assertTrue(holds(
+                server,
+                "(SELECT count(*) FROM " + settings.location().parameter("currentSchema") + ".trestle_records) = 8"));
+    }
+
+    @Test
+    void verifiesTheServerAsLibpqDoes(@TempDir Path directory) throws Exception {
+        String own = "&sslrootcert=" + server.certificate().certificate();
+        String other = "&sslrootcert="
+                + LoopbackCertificate.create(directory.resolve("other.crt"), directory.resolve("other.key"))
+                        .certificate();
+        String url = settings.location().url();
+        String otherName = url.replace("127.0.0.1", "localhost");
+        for (String accepted : List.of(
+                url + "&sslmode=require",
+                otherName + "&sslmode=require" + own,
+                otherName + "&sslmode=verify-ca" + own,
+                url + "&sslmode=verify-full&prepareThreshold=0" + own)) {
+            assertEquals(
+                    1,
+                    PostgresDatabase.<Long>once(
+                            location(accepted),
+                            sql -> sql.number("SELECT count(*) FROM pg_stat_ssl WHERE ssl AND pid = pg_backend_pid()")),
+                    accepted);
+        }
+        for (String refused : List.of(
+                url + "&sslmode=require" + other,
+                url + "&sslmode=verify-ca" + other,
+                otherName + "&sslmode=verify-full" + own,
+                url + "&sslrootcert=system")) {
+            String message = refusalOf(() -> administration.inspect(location(refused)));
+            assertTrue(message.contains("PKIX") || message.contains("could not be verified"), message);
+        }
+        assertThrows(IllegalArgumentException.class, () -> location(url + "&sslmode=require&sslrootcert=system"));
     }
 
     @Test
