@@ -10,6 +10,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.OriginatorSource;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.order.LogAndDirectDeliveryBarrier;
@@ -208,7 +209,12 @@ public final class Router implements StanzaRouter {
     public @Nullable StanzaError routeOnBehalfOf(Jid originator, Stanza stanza, @Nullable StanzaSource source) {
         RouteHooks.Refusal refusal = restrictions.check(originator, stanza);
         if (refusal == null) {
-            route(stanza, source);
+            // The originator pays for the link to another server that the stanza may open.
+            boolean opensLink =
+                    source == null && !isLocalDomain(Envelope.recipient(stanza).domain());
+            route(
+                    stanza,
+                    opensLink ? new OriginatorSource(dependencies.priorities().principal(originator)) : source);
             return null;
         }
         meters.dropped(StanzaDropReason.SCREENED);

@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -173,6 +175,25 @@ final class FederationAccessTest {
         // Shorten the timeout only now, so that the first message cannot expire before the second one arrives.
         await(a.settings.setLimit(FederationLimit.QUEUE_SECONDS, 1));
         alice.until("id=.m1. type=.error.*?<remote-server-timeout");
+    }
+
+    @Test
+    void invitationsUseTheLinksOfTheUserWhoSendsThem() throws Exception {
+        await(a.settings.setLimit(FederationLimit.LINKS, 20));
+        alice.send("<presence to='room@conference.a.test/alice'/>").until("<subject");
+        String invitations = IntStream.range(0, 30)
+                .mapToObj(i -> "<invite to='x@nowhere" + i + ".test'/>")
+                .collect(Collectors.joining());
+        alice.send("<message to='room@conference.a.test'><x xmlns='http://jabber.org/protocol/muc#user'>" + invitations
+                + "</x></message>");
+        // The room handles the stanzas of one sender in order.
+        alice.send("<message type='groupchat' to='room@conference.a.test'><body>after</body></message>")
+                .until("<body>after<");
+
+        alice.send(chat("x@one.test", 1)).until("id=.m1. type=.error.*?<resource-constraint");
+        try (Wire carol = a.client(0, "carol")) {
+            carol.send(chat("x@two.test", 2)).until("<remote-server-not-found");
+        }
     }
 
     @Test

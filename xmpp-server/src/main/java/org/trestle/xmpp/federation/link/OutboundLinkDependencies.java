@@ -18,6 +18,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -77,15 +78,19 @@ final class OutboundLinkDependencies {
 
     /**
      * Returns the principal that pays for an outbound stanza. It depends only on the stanza, so that every node that
-     * queues the stanza charges the same principal. An account pays for what it sends. The remote recipient pays for what
-     * the server answers in an account's name, and for what rooms and other services send to it.
+     * queues the stanza charges the same principal. An account pays for what it sends. The remote recipient pays for
+     * what it can provoke, so that it cannot use up an account's share: answers, PEP notifications, and the stanzas of
+     * rooms and other services.
      */
     Principal payerOf(Stanza stanza) {
         Jid from = Objects.requireNonNull(stanza.from());
         Jid to = Objects.requireNonNull(stanza.to());
-        boolean isAnswer =
-                from instanceof BareJid && (stanza.isError() || (stanza instanceof Iq iq && !iq.isRequest()));
-        return from.local() != null && !isAnswer && federation.isAccountDomain().test(from.domain())
+        boolean isProvoked = stanza.isError()
+                || (stanza instanceof Iq iq && !iq.isRequest())
+                || (stanza instanceof Message && from instanceof BareJid);
+        return from.local() != null
+                        && !isProvoked
+                        && federation.isAccountDomain().test(from.domain())
                 ? Principal.account(from.bare().toString())
                 : Principal.remote(to.bare().toString(), to.domain());
     }

@@ -29,6 +29,7 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.FederationGateway;
+import org.trestle.xmpp.endpoint.OriginatorSource;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.federation.policy.DomainPair;
@@ -231,8 +232,7 @@ public final class OutboundLinks implements FederationGateway {
             QueuedStanza queued = number == 0
                     ? services.routedSequence.next(stanza, payer, federation.nanos())
                     : new QueuedStanza(stanza, payer, sequenceId, number, 0, federation.nanos());
-            DomainLink link =
-                    closed ? null : admit(pair, source instanceof Endpoint sender ? sender.principal() : payer);
+            DomainLink link = closed ? null : admit(pair, originatorOf(source, payer));
             if (link == null) {
                 services.bounce(queued, closed ? FederationGateway.notReachable(stanza) : TOO_MANY_LINKS);
             } else if (link.submit(queued, source, handled)) {
@@ -262,6 +262,13 @@ public final class OutboundLinks implements FederationGateway {
         CompletableFuture<Void> handled = new CompletableFuture<>();
         endpoint.deferAckUntil(handled);
         return handled;
+    }
+
+    private static Principal originatorOf(@Nullable StanzaSource source, Principal otherwise) {
+        if (source instanceof Endpoint sender) {
+            return sender.principal();
+        }
+        return source instanceof OriginatorSource originator ? originator.principal() : otherwise;
     }
 
     private static boolean isTooLarge(Stanza stanza) {
