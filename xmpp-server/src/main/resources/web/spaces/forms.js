@@ -6,6 +6,9 @@ import {problemOf} from './requests.js';
 /** @typedef {(attributes: Record<string, string>) => Promise<void>} Change sends a request, and rejects if the server refuses it */
 /** @typedef {import('./requests.js').Space} Space */
 
+/** The characters that XML can carry. Any other would end the XMPP stream. */
+const TEXT = '[^\\p{Cc}\\p{Cs}\\uFFFE\\uFFFF]*';
+
 /**
  * @param {HTMLInputElement} input
  * @param {string} label
@@ -51,7 +54,8 @@ function showDialog(title, content, submit, action) {
   const dialog = el('dialog', {class: 'dialog', 'aria-labelledby': 'dialog-title', onclose: () => {
     dialog.remove();
     // The list has been drawn again, so the browser cannot restore the focus itself.
-    (document.getElementById(opener) ?? document.querySelector('h1'))?.focus();
+    const button = document.getElementById(opener);
+    (button?.matches(':enabled') ? button : document.querySelector('h1'))?.focus();
   }});
   const cancel = el('button', {class: 'button', type: 'button', autofocus: submit.classList.contains('danger'), onclick: () => dialog.close()}, t('cancel'));
   dialog.append(form([el('h2', {id: 'dialog-title'}, title), ...content], [submit, cancel],
@@ -65,8 +69,8 @@ function showDialog(title, content, submit, action) {
  * @param {Change} change
  */
 export function editSpace(space, change) {
-  const name = el('input', {id: 'name', required: true, maxlength: '200', pattern: '.*\\S.*', dir: 'auto', autocomplete: 'off', value: space?.name});
-  const passcode = el('input', {id: 'passcode', maxlength: '100', autocomplete: 'off', spellcheck: 'false', value: space?.passcode});
+  const name = el('input', {id: 'name', required: true, maxlength: '200', pattern: `(?=.*\\S)${TEXT}`, dir: 'auto', autocomplete: 'off', value: space?.name});
+  const passcode = el('input', {id: 'passcode', maxlength: '100', pattern: TEXT, autocomplete: 'off', spellcheck: 'false', value: space?.passcode});
   const guests = el('input', {id: 'guests', type: 'checkbox', checked: space?.guests ?? true});
   const waitingRoom = el('input', {id: 'waiting-room', type: 'checkbox', checked: space?.waitingRoom ?? true});
   const values = () => ({name: name.value, passcode: passcode.value, guests: String(guests.checked), 'waiting-room': String(waitingRoom.checked)});
