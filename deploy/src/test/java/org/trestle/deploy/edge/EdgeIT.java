@@ -114,7 +114,7 @@ final class EdgeIT extends EdgeScenarios {
                 List.of("/join", "/api/join/policy", "/.well-known/host-meta", "/.well-known/host-meta.json")) {
             answers.add(expect("HTTP/1.1 200 ", client.https(HTTPS_PORT, "GET " + path, "", "")));
         }
-        answers.add(client.https(HTTPS_PORT, "GET /", "", ""));
+        answers.add(expect("/guest/join.js", client.https(HTTPS_PORT, "GET /", "", "")));
         String admission = link.replaceFirst(".*/join/(\\d+)\\?secret=(.*)", "{\"call\":\"$1\",\"secret\":\"$2\"}");
         answers.add(expect(
                 "\"success\":true",

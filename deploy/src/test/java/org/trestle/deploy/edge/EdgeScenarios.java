@@ -27,6 +27,7 @@ abstract class EdgeScenarios {
     /** The tag of the scenarios that only {@code deploy/edge-scenarios} runs. */
     static final String EXTENDED = "extended";
 
+    /** The user whom the tutorial adds. */
     static final String USER = "alice";
 
     DmzSite site;
@@ -57,7 +58,6 @@ abstract class EdgeScenarios {
         link = EdgeTutorial.follow(site);
         site.awaitHealthy();
         site.publishInside(site.insideRecords());
-        addUser(USER);
     }
 
     @BeforeEach

@@ -90,6 +90,9 @@ final class EdgeTutorial {
                     host, List.of(command.substring(EDGE_INIT.length()).split(" ")));
         }
         site.service(host).awaitReady();
+        if (command.startsWith("xmpp user add ")) {
+            return site.console(host, command + " --password-file -"); // A reader types the password.
+        }
         // Only the real console client can send the files that a command names.
         return command.contains(site.directory.toString())
                 ? site.consoleClient(host, command)
