@@ -42,7 +42,8 @@ many times more, so these results show that a call of this size is negotiated an
 {table}
 
 The clients join one after another, as fast as they can. Packets are counted for {seconds} s after all streams have started. The delay is measured from client to
-client, and includes the time that a packet waits for the clients' single thread. CPU is in percent of one core.
+client, and includes the time that a packet waits for the clients' single thread. On a saturated host, the clients also send fewer packets than intended; the
+shares refer to the packets that they did send. CPU is in percent of one core.
 """
 
 

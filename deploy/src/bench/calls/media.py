@@ -109,7 +109,8 @@ class Connection(RTCDtlsTransport):
             payload = PAYLOAD_HEADERS[kind].ljust(size - TRAILER.size, b"\0") + TRAILER.pack(sender, kind, now)
             await self._send_rtp(header + payload)
             on_sent(kind, now)
-            due += 1 / per_second
+            # A sender that was delayed skips the missed packets, instead of sending them during the measurement.
+            due = max(due + 1 / per_second, now)
             await asyncio.sleep(max(0, due - time.monotonic()))
 
     async def _handle_rtp_data(self, data, arrival_time_ms):
