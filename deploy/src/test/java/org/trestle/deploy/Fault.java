@@ -174,6 +174,42 @@ enum Fault {
             scene.disks.thaw(node);
         }
     },
+    DAMAGED_PAGE("is restarted with a flipped bit in its store, which it must find and repair", false) {
+        @Override
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
+            StoreFaults.damagePage(scene.cluster.node(node), scene.random);
+        }
+
+        @Override
+        void end(Environment scene, int node) {
+            StoreFaults.verifyCopies(scene.cluster, node);
+        }
+    },
+    CONCURRENT_COMMANDS("runs `xmpp store rebuild` at the same moment as both other nodes", false) {
+        @Override
+        void begin(Environment scene, int node) throws InterruptedException {
+            StoreFaults.rebuildEverywhere(scene.cluster);
+        }
+
+        @Override
+        void end(Environment scene, int node) {
+            StoreFaults.verifyCopies(scene.cluster, node);
+        }
+    },
+    KILLED_REBUILD("is killed while it rebuilds its store, and started again", false) {
+        @Override
+        void begin(Environment scene, int node) throws InterruptedException {
+            StoreFaults.awaitCompleteCopies(scene.cluster);
+            scene.cluster.node(node).command("xmpp", "store", "rebuild");
+            scene.kill(node);
+        }
+
+        @Override
+        void end(Environment scene, int node) throws IOException {
+            scene.cluster.node(node).start();
+            StoreFaults.verifyCopies(scene.cluster, node);
+        }
+    },
     DRAIN("is drained (`node drain --wait`) and put back into service", false) {
         @Override
         void begin(Environment scene, int node) {
