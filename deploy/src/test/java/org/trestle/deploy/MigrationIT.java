@@ -75,7 +75,7 @@ final class MigrationIT {
 
     @AfterEach
     void deleteEverything() {
-        node.tryCommand("xmpp", "room", "destroy", MigratedUsers.ROOM);
+        node.tryCommand("xmpp", "room", "destroy", MigratedUsers.ROOM, "--force");
         FormerServer.USERS.forEach(user -> node.tryCommand("xmpp", "user", "del", user + "@" + TestCluster.DOMAIN));
     }
 
