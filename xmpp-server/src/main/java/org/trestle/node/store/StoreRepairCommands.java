@@ -105,11 +105,11 @@ final class StoreRepairCommands {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
                     "no reachable member has a complete copy of the store. Start the members that are down, restore a backup, "
-                            + "or repeat the command with --accept-loss to continue with the records that this node can read");
+                            + "or repeat the command with --accept-loss to continue with the records that are still readable");
         }
         Await.withoutTimeout(store.acceptLoss());
         return Confirmation.of(
-                "this node continues with the records that it could read; the others are lost. \"xmpp store usage\" shows what is left");
+                "this node continues with the records that it and the reachable members could read; any others are lost. \"xmpp store usage\" shows what is left");
     }
 
     /** Refuses to replace a complete copy that other members still need, or that has records which they lack. */

@@ -366,32 +366,52 @@ public final class LocalStoreReplica {
     }
 
     /**
-     * Marks this replica as complete, and accepts that its missing and unreadable records are lost. It first collects
-     * the readable records of a damaged file, and of the files that were set aside for a rebuild.
+     * Begins to accept a loss: collects the readable records of a damaged file and of the files that were set aside for
+     * a rebuild, and stops waiting for the others. Returns false if the replica is complete, and needs none of this.
      */
-    void acceptLoss() {
-        if (engine == null || isDamaged() || !engine.isComplete()) {
-            List<SequencedOperation> recent = List.copyOf(uncommitted);
-            attempt(() -> {
-                if (isDamaged()) {
-                    closeEngine();
-                    files.setAside(head().history(), false);
-                    engine = files.open(head());
-                }
-                for (Path file : files.setAsideFiles(head().history())) {
-                    engine().salvage(file);
-                }
-                // Close the gaps first, so that an operation is not stored again after it has been salvaged.
-                engine().abandonGaps();
-                for (SequencedOperation operation : recent) {
-                    store(operation);
-                }
-                engine().abandonGaps();
-                failure = null;
-                condition.reset();
-            });
+    boolean salvage() {
+        if (engine != null && engine.isComplete() && !isDamaged()) {
+            return false;
         }
+        List<SequencedOperation> recent = List.copyOf(uncommitted);
+        attempt(() -> {
+            if (isDamaged()) {
+                closeEngine();
+                files.setAside(head().history(), false);
+                engine = files.open(head());
+            }
+            for (Path file : files.setAsideFiles(head().history())) {
+                engine().salvage(file);
+            }
+            // Close the gaps first, so that an operation is not stored again after it has been salvaged.
+            engine().abandonGaps();
+            for (SequencedOperation operation : recent) {
+                store(operation);
+            }
+            engine().abandonGaps();
+            failure = null;
+            condition.reset();
+        });
         commit();
+        return true;
+    }
+
+    /** Adds the rows of another node that this replica lacks, and commits them. */
+    boolean addSalvaged(List<SequencedOperation> rows) {
+        attempt(() -> {
+            engine().abandonGaps();
+            engine().salvage(rows);
+        });
+        commit();
+        return true;
+    }
+
+    /** Ends a {@link #salvage}: marks this replica as complete, although records may be lost. */
+    boolean acceptLoss() {
+        engine().abandonGaps();
+        engine().markVerified();
+        commit();
+        return true;
     }
 
     /**

@@ -40,6 +40,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     private final StoreRpc rpc;
     private final StoreDiskSpaceGuard admission;
     private final StoreScrubber scrubber;
+    private final PeerSalvage peerSalvage;
     private final StoreCatchUp catchUp;
     private final StoreMaintenance maintenance;
     private final StoreMeters meters;
@@ -60,6 +61,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         rpc = new StoreRpc(cluster, worker);
         admission = new StoreDiskSpaceGuard(cluster, worker::health);
         scrubber = new StoreScrubber(cluster, this, worker, rpc, timers, registry);
+        peerSalvage = new PeerSalvage(cluster, worker);
         catchUp = new StoreCatchUp(worker, rpc, scrubber, timers);
         meters = new StoreMeters(worker, registry);
         quotas = new WriteQuotas(this, timers, registry);
@@ -301,16 +303,19 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     }
 
     /**
-     * Marks this node's replica of the store as complete, and accepts that its missing and unreadable records are lost.
+     * Marks this node's replica of the store as complete, after it has collected the records that this node and the
+     * other members can still read. All other records are lost.
      */
     public CompletionStage<Boolean> acceptLoss() {
-        StoreTask<Boolean> accept = copy -> {
-            copy.acceptLoss();
-            return true;
-        };
-        // Run the task twice. The first run recovers the readable records of a damaged file. Operations may then be
-        // missing between the recovered ones and those still queued; the second run accepts their loss too.
-        return locally(accept, false).thenCompose(repaired -> locally(accept, false));
+        LatestStoreWritePosition head = head();
+        if (head == null) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return locally(LocalStoreReplica::salvage, false)
+                .thenCompose(needed -> needed
+                        ? scrubber.inBackground(() -> peerSalvage.collect(head.history(), rpc.peers()))
+                                .thenCompose(collected -> locally(LocalStoreReplica::acceptLoss, false))
+                        : CompletableFuture.completedFuture(false));
     }
 
     Tables tables() {

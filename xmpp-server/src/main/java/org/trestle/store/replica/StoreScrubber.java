@@ -141,6 +141,14 @@ final class StoreScrubber {
         });
     }
 
+    /** Runs other blocking work on the scrub's thread. */
+    CompletionStage<Boolean> inBackground(Runnable work) {
+        return BoundedExecutors.supply(executor, () -> {
+            work.run();
+            return true;
+        });
+    }
+
     void close() {
         executor.shutdownNow();
     }

@@ -193,14 +193,14 @@ public final class SqliteEngine implements AutoCloseable {
 
     /**
      * Stops waiting for the operations that this replica has missed. They are lost, and the replica counts as complete
-     * without them.
+     * without them once it is {@linkplain #markVerified marked as verified}.
      */
     public void abandonGaps() {
         for (SequenceGap gap = firstGap(); gap != null; gap = firstGap()) {
             progress.fill(gap.after(), gap.through());
         }
         progress.sourceHead = 0;
-        progress.unverified = false;
+        progress.unverified = true;
         changed = true;
     }
 
@@ -211,15 +211,35 @@ public final class SqliteEngine implements AutoCloseable {
     public void salvage(Path other) throws SQLException {
         long clearedAt = StoreSalvage.clearedAt(database);
         StoreSalvage.read(other, operation -> {
-            if (operation.sequence() > clearedAt && !StoreSalvage.contains(database, operation.sequence())) {
-                startAfter(operation.sequence());
-                store(operation);
-            }
+            startAfter(operation.sequence());
+            storeIfAbsent(operation, clearedAt);
         });
         progress.redoAfter = 0;
         // The damaged rows may have included entries in the list of past deletions, so declare that whole list as
         // purged. A node that catches up from this replica then knows that it cannot get the deletions that it missed.
         progress.forgottenThrough = progress.head;
+    }
+
+    /** Adds the rows of another node that this replica lacks, except those that it has yet to get from the Raft log. */
+    public void salvage(List<SequencedOperation> rows) throws SQLException {
+        long clearedAt = StoreSalvage.clearedAt(database);
+        for (SequencedOperation row : rows) {
+            if (row.sequence() <= progress.head) {
+                storeIfAbsent(row, clearedAt);
+            }
+        }
+    }
+
+    private void storeIfAbsent(SequencedOperation row, long clearedAt) throws SQLException {
+        if (row.sequence() > clearedAt && !StoreSalvage.contains(database, row.sequence())) {
+            store(row);
+            progress.redoAfter = 0;
+        }
+    }
+
+    /** Returns the next intact rows of a table, even if the file is damaged or incomplete. */
+    public List<SequencedOperation> readableRows(StoreSalvage.Table table, long after, int maxBytes) throws SQLException {
+        return StoreSalvage.batch(database, table, after, maxBytes);
     }
 
     private void store(SequencedOperation stored) throws SQLException {

@@ -2,6 +2,7 @@ package org.trestle.store.sqlite;
 
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -10,13 +11,20 @@ import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.SequencedOperation;
 
 /** Reads the intact rows of a damaged file. It uses no index, and skips over the pages that it cannot read. */
-final class StoreSalvage {
+public final class StoreSalvage {
     private static final Logger LOG = LoggerFactory.getLogger(StoreSalvage.class);
 
     /** An upper bound for the sequence numbers of operations. */
     private static final long MAX_SEQUENCE = 1L << 48;
 
     private static final int SINGLE_STEPS = 1_000;
+
+    /** The tables that hold operations. The names are sent between nodes, so they must not change. */
+    public enum Table {
+        RECORDS,
+        KEYED,
+        DELETIONS
+    }
 
     /** Receives each intact operation that is recovered from the damaged file, one table after another. */
     interface Receiver {
@@ -37,8 +45,10 @@ final class StoreSalvage {
             return;
         }
         try (database) {
-            for (String table : List.of("records", "keyed", "deletions")) {
-                readTable(database, table, receiver);
+            for (Table table : Table.values()) {
+                for (SequencedOperation row = nextIntact(database, table, 0); row != null; row = nextIntact(database, table, row.sequence())) {
+                    receiver.accept(row);
+                }
             }
         }
     }
@@ -54,38 +64,42 @@ final class StoreSalvage {
 
     /** Returns the sequence number of the Clear operation with which a replica begins, or 0 if there is none. */
     static long clearedAt(SqliteDatabase database) throws SQLException {
-        SequencedOperation first = next(database, "deletions", 0);
+        SequencedOperation first = next(database, Table.DELETIONS, 0);
         return first != null && OperationCodec.isClear(first.body()) ? first.sequence() : 0;
     }
 
-    private static void readTable(SqliteDatabase database, String table, Receiver receiver) throws SQLException {
-        long after = 0;
-        long failures = 0;
-        long lastIntact = 0;
-        while (after < MAX_SEQUENCE) {
-            SequencedOperation next;
+    /** Returns about {@code maxBytes} of the intact rows that follow a sequence number, or none at the end. */
+    static List<SequencedOperation> batch(SqliteDatabase database, Table table, long after, int maxBytes) throws SQLException {
+        List<SequencedOperation> rows = new ArrayList<>();
+        SequencedOperation row = nextIntact(database, table, after);
+        for (long bytes = 0; row != null && bytes < maxBytes; row = nextIntact(database, table, row.sequence())) {
+            rows.add(row);
+            bytes += row.body().length;
+        }
+        return rows;
+    }
+
+    private static @Nullable SequencedOperation nextIntact(SqliteDatabase database, Table table, long lastIntact) throws SQLException {
+        long after = lastIntact;
+        for (long failures = 1; after < MAX_SEQUENCE; failures++) {
             try {
-                next = next(database, table, after);
+                SequencedOperation next = next(database, table, after);
+                if (next == null || next.sequence() > lastIntact) {
+                    return next;
+                }
             } catch (SQLException failure) {
                 if (!StoreDamageException.isDamage(failure)) {
                     throw failure;
                 }
-                // Skip past the damaged rows, first one sequence number at a time and then in slowly growing steps, so
-                // that few intact rows are skipped with them.
-                after += ++failures < SINGLE_STEPS ? 1 : (after - lastIntact) / SINGLE_STEPS + 1;
-                continue;
             }
-            if (next == null) {
-                return;
-            }
-            failures = 0;
-            after = Math.max(after + 1, next.sequence());
-            lastIntact = after;
-            receiver.accept(next);
+            // Skip past the damaged rows, first one sequence number at a time and then in slowly growing steps, so that
+            // few intact rows are skipped with them.
+            after += failures < SINGLE_STEPS ? 1 : (after - lastIntact) / SINGLE_STEPS + 1;
         }
+        return null;
     }
 
-    private static @Nullable SequencedOperation next(SqliteDatabase database, String table, long after)
+    private static @Nullable SequencedOperation next(SqliteDatabase database, Table table, long after)
             throws SQLException {
         return database.first(
                 "SELECT " + StoreOperationRowReader.COLUMNS + " FROM " + table

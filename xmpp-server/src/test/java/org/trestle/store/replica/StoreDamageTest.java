@@ -315,6 +315,27 @@ final class StoreDamageTest extends StoreFixture {
     }
 
     @Test
+    void copiesThatAreDamagedInDifferentPlacesCompleteEachOther() throws Exception {
+        fill(2);
+        List<String> expected = content(0);
+        cluster.node(0).isolate(true);
+        cluster.node(1).isolate(true);
+        StoreFileEditor.loseRow(cluster.node(0), "records");
+        corrupt(1, "imported 7");
+        assertNotNull(verify(0).damage());
+        assertNotNull(verify(1).damage());
+        cluster.node(0).isolate(false);
+        cluster.node(1).isolate(false);
+
+        await(store(0).acceptLoss());
+
+        for (int node = 0; node < 2; node++) {
+            awaitComplete(node);
+            assertEquals(expected, content(node));
+        }
+    }
+
+    @Test
     void acceptingTheLossDuringARebuildUsesTheDamagedCopy() throws Exception {
         start(2);
         chat("1", "x".repeat(300_000), "x".repeat(300_000), "lost message", "5");

@@ -73,9 +73,10 @@ final class StoreIoErrorTest {
         return new LatestStoreWritePosition(new byte[LatestStoreWritePosition.SEED_BYTES], sequence, sequence);
     }
 
+    /** @param stride 1 to fail every call in turn, or a higher number to sample a second error for the same calls */
     @ParameterizedTest
-    @CsvSource({"pread64,ETIMEDOUT", "pread64,EIO", "pwrite64,ENOSPC", "pwrite64,EIO", "fsync,EIO", "ftruncate,EIO"})
-    void noFailedSystemCallLosesAnOperation(String call, String error) throws Exception {
+    @CsvSource({"pread64,ETIMEDOUT,1", "pread64,EIO,3", "pwrite64,EIO,1", "pwrite64,ENOSPC,7", "fsync,EIO,1", "ftruncate,EIO,1"})
+    void noFailedSystemCallLosesAnOperation(String call, String error, int stride) throws Exception {
         assumeTrue(Files.isExecutable(STRACE), "strace is not on this machine (.ci/run installs it)");
         LocalStoreReplica old = new LocalStoreReplica(new StoreFiles(directory.resolve("old")));
         old.follow(at(OLD_OPERATIONS));
@@ -88,8 +89,8 @@ final class StoreIoErrorTest {
         int failures = 0;
         for (boolean injected = true; injected; ) {
             Path store = copyOfOld("run" + failures);
-            injected = workWithError(store, call + ":error=" + error + ":when=" + (failures + 1));
-            assertEquals(expected, inspect(store), "seed " + SEED + ", call " + (failures + 1));
+            injected = workWithError(store, call + ":error=" + error + ":when=" + (failures * stride + 1));
+            assertEquals(expected, inspect(store), "seed " + SEED + ", call " + (failures * stride + 1));
             failures += injected ? 1 : 0;
         }
         assertTrue(failures > 0, "no call of " + call + " failed");
