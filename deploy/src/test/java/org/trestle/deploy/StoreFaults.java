@@ -44,7 +44,9 @@ final class StoreFaults {
 
     private static Path storeFile(NodeProcess node) throws IOException {
         try (Stream<Path> files = Files.list(node.directory().resolve("store"))) {
-            return files.filter(file -> file.toString().endsWith(".db")).findFirst().orElseThrow();
+            return files.filter(file -> file.toString().endsWith(".db"))
+                    .findFirst()
+                    .orElseThrow();
         }
     }
 
@@ -67,7 +69,8 @@ final class StoreFaults {
     private static int rootPage(Path database, String table) throws IOException {
         try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + database);
                 Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("SELECT rootpage FROM sqlite_master WHERE name = '" + table + "'")) {
+                ResultSet row =
+                        statement.executeQuery("SELECT rootpage FROM sqlite_master WHERE name = '" + table + "'")) {
             return row.getInt(1);
         } catch (SQLException failure) {
             throw new IOException(failure);
@@ -94,7 +97,9 @@ final class StoreFaults {
         }
         assertTrue(
                 answers.stream().anyMatch(answer -> answer.contains("SUCCESS"))
-                        && answers.stream().allMatch(answer -> answer.contains("SUCCESS") || answer.contains("Nothing was changed")),
+                        && answers.stream()
+                                .allMatch(
+                                        answer -> answer.contains("SUCCESS") || answer.contains("Nothing was changed")),
                 answers::toString);
     }
 

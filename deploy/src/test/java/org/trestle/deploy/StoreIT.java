@@ -77,6 +77,9 @@ final class StoreIT {
         assertEquals(saved, content(third));
         chat(third, 1);
         String discarded = content(third).get(MESSAGES);
+        String refusal = String.valueOf(
+                third.tryCommand("xmpp", "cluster", "join", first.address() + ":" + first.clusterPort()));
+        assertTrue(refusal.contains("that only this node has") && refusal.contains("--drop-data"), refusal);
 
         backup(third, "restore", file, "--drop-data");
         assertEquals(saved, content(third));

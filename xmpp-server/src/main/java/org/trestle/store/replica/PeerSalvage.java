@@ -38,7 +38,9 @@ final class PeerSalvage {
 
     private static byte[] encode(List<SequencedOperation> rows) {
         StoreEncoder out = new StoreEncoder(4_096);
-        return out.list(rows, row -> out.number(row.sequence()).number(row.time()).bytes(row.body()))
+        return out.list(
+                        rows,
+                        row -> out.number(row.sequence()).number(row.time()).bytes(row.body()))
                 .toBytes();
     }
 
@@ -51,7 +53,8 @@ final class PeerSalvage {
             for (StoreSalvage.Table table : StoreSalvage.Table.values()) {
                 for (List<SequencedOperation> rows = fetch(peer, history, table, 0);
                         !rows.isEmpty();
-                        rows = fetch(peer, history, table, rows.get(rows.size() - 1).sequence())) {
+                        rows = fetch(
+                                peer, history, table, rows.get(rows.size() - 1).sequence())) {
                     List<SequencedOperation> batch = rows;
                     DigestExchange.await(worker.submit(history, 0, copy -> copy.addSalvaged(batch)));
                 }
@@ -60,10 +63,14 @@ final class PeerSalvage {
     }
 
     private List<SequencedOperation> fetch(NodeId peer, long history, StoreSalvage.Table table, long after) {
-        byte[] request =
-                new StoreEncoder(48).number(history).text(table.name()).number(after).toBytes();
+        byte[] request = new StoreEncoder(48)
+                .number(history)
+                .text(table.name())
+                .number(after)
+                .toBytes();
         try {
-            StoreDecoder in = new StoreDecoder(DigestExchange.await(cluster.rpc().callBulk(peer, SALVAGE, request)));
+            StoreDecoder in =
+                    new StoreDecoder(DigestExchange.await(cluster.rpc().callBulk(peer, SALVAGE, request)));
             return in.list(() -> new SequencedOperation(in.number(), in.number(), in.bytes()));
         } catch (StoreException failure) {
             throw new StoreException(

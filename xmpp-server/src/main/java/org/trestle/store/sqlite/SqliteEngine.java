@@ -238,7 +238,8 @@ public final class SqliteEngine implements AutoCloseable {
     }
 
     /** Returns the next intact rows of a table, even if the file is damaged or incomplete. */
-    public List<SequencedOperation> readableRows(StoreSalvage.Table table, long after, int maxBytes) throws SQLException {
+    public List<SequencedOperation> readableRows(StoreSalvage.Table table, long after, int maxBytes)
+            throws SQLException {
         return StoreSalvage.batch(database, table, after, maxBytes);
     }
 

@@ -46,7 +46,9 @@ public final class StoreSalvage {
         }
         try (database) {
             for (Table table : Table.values()) {
-                for (SequencedOperation row = nextIntact(database, table, 0); row != null; row = nextIntact(database, table, row.sequence())) {
+                for (SequencedOperation row = nextIntact(database, table, 0);
+                        row != null;
+                        row = nextIntact(database, table, row.sequence())) {
                     receiver.accept(row);
                 }
             }
@@ -69,7 +71,8 @@ public final class StoreSalvage {
     }
 
     /** Returns about {@code maxBytes} of the intact rows that follow a sequence number, or none at the end. */
-    static List<SequencedOperation> batch(SqliteDatabase database, Table table, long after, int maxBytes) throws SQLException {
+    static List<SequencedOperation> batch(SqliteDatabase database, Table table, long after, int maxBytes)
+            throws SQLException {
         List<SequencedOperation> rows = new ArrayList<>();
         SequencedOperation row = nextIntact(database, table, after);
         for (long bytes = 0; row != null && bytes < maxBytes; row = nextIntact(database, table, row.sequence())) {
@@ -79,7 +82,8 @@ public final class StoreSalvage {
         return rows;
     }
 
-    private static @Nullable SequencedOperation nextIntact(SqliteDatabase database, Table table, long lastIntact) throws SQLException {
+    private static @Nullable SequencedOperation nextIntact(SqliteDatabase database, Table table, long lastIntact)
+            throws SQLException {
         long after = lastIntact;
         for (long failures = 1; after < MAX_SEQUENCE; failures++) {
             try {

@@ -44,6 +44,7 @@ import org.trestle.store.Store;
 import org.trestle.store.StoreConformance;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;
+import org.trestle.store.replica.LimitExcess;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.replica.StoreCluster;
 import org.trestle.store.replica.StoreLimits;
@@ -213,7 +214,9 @@ final class PostgresStoreTest extends StoreConformance {
         write(ALICE, "a", "b", "c", "d", "e");
         afterWrite();
         long threeRecords = 3 * (1 + PostgresWriter.RECORD_OVERHEAD_BYTES);
-        await(new StoreLimits(10, threeRecords, 1 << 20, 0, 0).save(tables));
+        StoreLimits limits = new StoreLimits(10, threeRecords, 1 << 20, 0, 0);
+        assertEquals(new LimitExcess(1, 2 * threeRecords / 3), await(store.excess(limits)));
+        await(limits.save(tables));
         cluster.runUntil(() -> inDatabase() == 3);
         assertEquals("cde", read(ArchiveQuery.of(ALICE)));
         assertEquals(

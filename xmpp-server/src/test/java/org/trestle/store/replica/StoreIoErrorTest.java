@@ -75,7 +75,14 @@ final class StoreIoErrorTest {
 
     /** @param stride 1 to fail every call in turn, or a higher number to sample a second error for the same calls */
     @ParameterizedTest
-    @CsvSource({"pread64,ETIMEDOUT,1", "pread64,EIO,3", "pwrite64,EIO,1", "pwrite64,ENOSPC,7", "fsync,EIO,1", "ftruncate,EIO,1"})
+    @CsvSource({
+        "pread64,ETIMEDOUT,1",
+        "pread64,EIO,3",
+        "pwrite64,EIO,1",
+        "pwrite64,ENOSPC,7",
+        "fsync,EIO,1",
+        "ftruncate,EIO,1"
+    })
     void noFailedSystemCallLosesAnOperation(String call, String error, int stride) throws Exception {
         assumeTrue(Files.isExecutable(STRACE), "strace is not on this machine (.ci/run installs it)");
         LocalStoreReplica old = new LocalStoreReplica(new StoreFiles(directory.resolve("old")));
