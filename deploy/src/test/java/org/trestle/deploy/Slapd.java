@@ -19,6 +19,12 @@ final class Slapd implements AutoCloseable {
     static final String SERVICE_DN = "cn=trestle," + BASE;
     static final String SERVICE_PASSWORD = "the service account's secret";
 
+    /** The password policy of all users, if a test adds this entry. */
+    static final String DEFAULT_POLICY_DN = "cn=default," + BASE;
+
+    /** The user whose lock the service account cannot see, if a test adds that user. */
+    static final String HIDDEN_STATUS_USER = "hidden";
+
     private static final String ADMIN_DN = "cn=admin," + BASE;
     private static final String ADMIN_PASSWORD = "admin-secret";
 
@@ -64,9 +70,12 @@ final class Slapd implements AutoCloseable {
                 directory data
                 dbnosync
                 access to attrs=userPassword by anonymous auth by * none
+                access to filter=(uid=%s) attrs=pwdAccountLockedTime by * none
                 access to * by users read by * none
                 overlay ppolicy
-                """.formatted(BASE, ADMIN_DN, ADMIN_PASSWORD));
+                ppolicy_default "%s"
+                """.formatted(
+                        BASE, ADMIN_DN, ADMIN_PASSWORD, HIDDEN_STATUS_USER, DEFAULT_POLICY_DN));
         start();
         modify("""
                 dn: %s

@@ -117,7 +117,7 @@ final class HttpAccessMatrixTest {
     @TestFactory
     Stream<DynamicTest> everyRestrictedRouteRefusesAllButOperators() {
         return node.routes().stream()
-                .map(route -> DynamicTest.dynamicTest(route.getClass().getSimpleName(), () -> check(route)));
+                .map(route -> DynamicTest.dynamicTest(route.getClass().getName(), () -> check(route)));
     }
 
     private void check(HttpRoute route) throws Exception {

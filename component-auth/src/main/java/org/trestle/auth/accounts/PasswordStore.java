@@ -44,6 +44,11 @@ public record PasswordStore(Credentials users, Credentials operators, ExternalPa
     }
 
     @Override
+    public boolean isExternal(String account) {
+        return of(account).isExternal(account);
+    }
+
+    @Override
     public List<String> passwordVersions(String account) {
         return of(account).passwordVersions(account);
     }

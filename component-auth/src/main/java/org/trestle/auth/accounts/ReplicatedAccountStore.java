@@ -318,6 +318,11 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     }
 
     @Override
+    public boolean isExternal(String jid) {
+        return external.activeLink(jid) != null;
+    }
+
+    @Override
     public List<String> passwordVersions(String jid) {
         ExternalAccountStore.Link link = external.activeLink(jid);
         return link == null || keys(jid) == null

@@ -37,6 +37,10 @@ public record FastTokenSlots(
             out.writeUTF(description);
             encode(current, out);
             encode(next, out);
+            // The chains come last, where earlier releases ignore them.
+            for (FastToken token : tokens()) {
+                token.encodeChain(out);
+            }
         });
     }
 
@@ -51,14 +55,16 @@ public record FastTokenSlots(
     static FastTokenSlots decode(Row row) {
         String client = row.key().substring(row.key().indexOf('/') + 1);
         try {
-            return FORMAT.read(
-                    row.value(),
-                    in -> new FastTokenSlots(
-                            client,
-                            in.readUTF(),
-                            in.readBoolean() ? FastToken.decode(in) : null,
-                            in.readBoolean() ? FastToken.decode(in) : null,
-                            row.version()));
+            return FORMAT.read(row.value(), in -> {
+                String description = in.readUTF();
+                FastToken current = in.readBoolean() ? FastToken.decode(in) : null;
+                FastToken next = in.readBoolean() ? FastToken.decode(in) : null;
+                if (in.available() > 0) {
+                    next = next == null ? null : next.withChain(in);
+                    current = current == null ? null : current.withChain(in);
+                }
+                return new FastTokenSlots(client, description, current, next, row.version());
+            });
         } catch (UnreadableDataException unreadable) {
             return new FastTokenSlots(client, "", null, null, row.version());
         }

@@ -8,6 +8,7 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
@@ -34,6 +35,12 @@ public final class FastTokenStore {
 
     /** The age from which a token is replaced when it is used. */
     public static final Duration ROTATION_AGE = Duration.ofDays(1);
+
+    /** How long after a login with the password the client's tokens end, however often they are replaced. */
+    public static final Duration MAX_CHAIN_AGE = Duration.ofDays(180);
+
+    /** Like {@link #MAX_CHAIN_AGE}, for a directory's password. It can become invalid without a visible change of its entry. */
+    public static final Duration MAX_EXTERNAL_CHAIN_AGE = Duration.ofDays(7);
 
     private static final String TABLE = "of-account.fast-tokens";
     private static final int SECRET_OCTETS = 32;
@@ -101,20 +108,33 @@ public final class FastTokenStore {
     /**
      * Creates a token without storing it. Returns null for a guest account, and for a login that is not based on a
      * password (an empty {@code passwordVersion}).
+     *
+     * @param until when the password must be checked again, or null
+     * @param predecessor the token with which the client has logged in, or null if it has used the password
      */
-    public @Nullable FastToken create(String jid, HashedTokenMechanism mechanism, String passwordVersion) {
+    public @Nullable FastToken create(
+            String jid,
+            HashedTokenMechanism mechanism,
+            String passwordVersion,
+            @Nullable Instant until,
+            @Nullable FastToken predecessor) {
         if (passwordVersion.isEmpty() || temporary.test(jid)) {
             return null;
         }
         byte[] secret = new byte[SECRET_OCTETS];
         random.nextBytes(secret);
         Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
+        Instant chainStart = predecessor == null ? now : predecessor.chainStart();
+        Instant chainEnd = chainStart.plus(credentials.isExternal(jid) ? MAX_EXTERNAL_CHAIN_AGE : MAX_CHAIN_AGE);
+        Instant expiry = Collections.min(List.of(now.plus(LIFETIME), chainEnd, until == null ? chainEnd : until));
         return new FastToken(
                 mechanism,
                 Base64.getUrlEncoder().withoutPadding().encodeToString(secret),
                 now,
-                now.plus(LIFETIME),
-                passwordVersion);
+                expiry.truncatedTo(ChronoUnit.SECONDS),
+                passwordVersion,
+                chainStart,
+                until);
     }
 
     /**

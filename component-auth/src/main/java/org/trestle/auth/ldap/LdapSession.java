@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
 
@@ -42,6 +43,7 @@ public final class LdapSession {
     private final LDAPConnection connection;
     private final LdapSearchSettings layout;
     private final Instant now;
+    private @Nullable OpenLdapPasswordPolicies policies;
 
     LdapSession(LDAPConnection connection, LdapSearchSettings layout, Instant now) {
         this.connection = connection;
@@ -49,8 +51,16 @@ public final class LdapSession {
         this.now = now;
     }
 
-    /** The outcome of a login. {@code user} is null unless exactly one entry has the name. */
-    public record Login(@Nullable LdapUser user, @Nullable LoginRefusal refusal) {}
+    /**
+     * The outcome of a login.
+     *
+     * @param user null unless exactly one entry has the name
+     * @param passwordExpiry when the password expires or has expired, if the directory has warned of that
+     */
+    public record Login(
+            @Nullable LdapUser user,
+            @Nullable LoginRefusal refusal,
+            @Nullable Instant passwordExpiry) {}
 
     /** Finds a user and binds with the password. The connection must not be used for searches afterwards. */
     public Login logIn(String name, String password, LdapLoginStep.Trace trace) throws LdapFailure {
@@ -61,7 +71,7 @@ public final class LdapSession {
                     false,
                     (found.isEmpty() ? "no entry" : found.size() + " entries") + " below " + layout.base()
                             + (found.isEmpty() ? " matches " : " match ") + layout.named(List.of(name)));
-            return new Login(null, LoginRefusal.NO_ACCOUNT);
+            return new Login(null, LoginRefusal.NO_ACCOUNT, null);
         }
         LdapUser user = found.get(0);
         if (user.entryId().isEmpty()) {
@@ -71,12 +81,20 @@ public final class LdapSession {
                             + " of the entry; check --type and the access rules");
         }
         trace.record(LdapLoginStep.SEARCH, true, user.dn());
-        trace.record(
-                LdapLoginStep.ENABLED,
-                user.disabledBy() == null,
-                user.disabledBy() == null
-                        ? "the entry is not disabled"
-                        : "the entry is disabled by its attribute " + user.disabledBy());
+        if (user.unreadable() != null) {
+            trace.record(
+                    LdapLoginStep.ENABLED,
+                    false,
+                    "the service account cannot read " + user.unreadable()
+                            + ", so only the password step shows whether the entry is disabled");
+        } else {
+            trace.record(
+                    LdapLoginStep.ENABLED,
+                    user.disabledBy() == null,
+                    user.disabledBy() == null
+                            ? "the entry is not disabled"
+                            : "the entry is disabled by its attribute " + user.disabledBy());
+        }
         if (layout.requiredGroup() != null) {
             trace.record(
                     LdapLoginStep.GROUP,
@@ -84,42 +102,12 @@ public final class LdapSession {
                     (user.permitted() ? "a member of " : "not a member of ") + layout.requiredGroup());
         }
         // Check the password first, so that only a client that knows it learns that the account may not log in.
-        LoginRefusal refusal = bind(user, password, trace);
-        return new Login(user, refusal != null || user.mayLogIn() ? refusal : LoginRefusal.DISABLED);
-    }
-
-    private @Nullable LoginRefusal bind(LdapUser user, String password, LdapLoginStep.Trace trace) throws LdapFailure {
-        if (password.isEmpty()) {
-            // Refuse an empty password without trying it, because many servers accept it as an anonymous bind (RFC 4513
-            // 5.1.2).
-            trace.record(LdapLoginStep.PASSWORD, false, "the password is empty");
-            return LoginRefusal.WRONG_PASSWORD;
-        }
-        try {
-            connection.bind(user.dn(), password);
-            trace.record(LdapLoginStep.PASSWORD, true, "the directory accepts the password");
-            return null;
-        } catch (LDAPException failure) {
-            if (!Set.of(
-                            ResultCode.INVALID_CREDENTIALS,
-                            ResultCode.INAPPROPRIATE_AUTHENTICATION,
-                            ResultCode.CONSTRAINT_VIOLATION,
-                            ResultCode.UNWILLING_TO_PERFORM)
-                    .contains(failure.getResultCode())) {
-                throw new LdapFailure(LdapLoginStep.PASSWORD, "the user's bind failed", failure);
-            }
-            trace.record(
-                    LdapLoginStep.PASSWORD, false, "the directory refuses the bind: " + LdapFailure.describe(failure));
-            // Active Directory reports a disabled or expired account or password with a code in the diagnostic message.
-            // It sends these codes only if the password is correct, so the reason may be revealed.
-            String diagnostic = String.valueOf(failure.getDiagnosticMessage());
-            if (diagnostic.contains("data 533") || diagnostic.contains("data 701")) {
-                return LoginRefusal.DISABLED;
-            }
-            return diagnostic.contains("data 532") || diagnostic.contains("data 773")
-                    ? LoginRefusal.EXPIRED
-                    : LoginRefusal.WRONG_PASSWORD;
-        }
+        LdapBindResult bind = LdapBindResult.of(connection, user.dn(), password);
+        trace.record(LdapLoginStep.PASSWORD, bind.refusal() == null, bind.description());
+        return new Login(
+                user,
+                bind.refusal() != null || user.mayLogIn() ? bind.refusal() : LoginRefusal.DISABLED,
+                bind.remaining() == null ? null : now.plus(bind.remaining()));
     }
 
     /** Returns the entries with this login name. */
@@ -155,20 +143,70 @@ public final class LdapSession {
     }
 
     private boolean searchUsers(Filter filter, Map<String, List<LdapUser>> users) throws LdapFailure {
-        return search(
+        OpenLdapPasswordPolicies known = policies();
+        Set<String> shadowAccounts = new HashSet<>();
+        boolean complete = search(
                 LdapLoginStep.SEARCH,
                 layout.base(),
                 filter,
                 entry -> {
+                    if (entry.hasObjectClass("shadowAccount") && layout.schema() == LdapSchema.OPENLDAP) {
+                        shadowAccounts.add(entry.getDN());
+                    }
                     String[] values = entry.getAttributeValues(layout.loginAttribute());
                     Arrays.stream(values == null ? new String[0] : values)
                             .map(layout::localPart)
                             .filter(Objects::nonNull)
                             .distinct()
                             .forEach(name -> users.computeIfAbsent(name, first -> new ArrayList<>(1))
-                                    .add(layout.schema().user(name, entry, now)));
+                                    .add(layout.schema().user(name, entry, known, now)));
                 },
                 layout.schema().attributes(layout.loginAttribute()));
+        if (complete && known.supported() && !users.isEmpty()) {
+            markUnreadable(users, filter, "pwdAccountLockedTime", dn -> true);
+        }
+        if (complete && !shadowAccounts.isEmpty()) {
+            markUnreadable(users, filter, "shadowExpire", shadowAccounts::contains);
+        }
+        return complete;
+    }
+
+    private OpenLdapPasswordPolicies policies() throws LdapFailure {
+        if (policies == null) {
+            try {
+                policies = layout.schema() == LdapSchema.OPENLDAP
+                        ? OpenLdapPasswordPolicies.read(connection, layout.base())
+                        : OpenLdapPasswordPolicies.NONE;
+            } catch (LDAPException failure) {
+                throw new LdapFailure(LdapLoginStep.SEARCH, "cannot read the password policies", failure);
+            }
+        }
+        return policies;
+    }
+
+    /**
+     * Marks the users for whom an optional attribute is hidden. A search result does not tell a hidden attribute from an
+     * absent one, but a filter does: both a presence test and its negation are undefined for a hidden attribute (RFC 4511
+     * 4.5.1.7).
+     */
+    private void markUnreadable(
+            Map<String, List<LdapUser>> users, Filter scope, String attribute, Predicate<String> applies)
+            throws LdapFailure {
+        Filter present = Filter.createPresenceFilter(attribute);
+        Filter visible = Filter.createANDFilter(scope, Filter.createORFilter(present, Filter.createNOTFilter(present)));
+        Set<String> readable = new HashSet<>();
+        if (search(
+                LdapLoginStep.SEARCH,
+                layout.base(),
+                visible,
+                entry -> readable.add(entry.getDN()),
+                SearchRequest.NO_ATTRIBUTES)) {
+            users.values()
+                    .forEach(entries ->
+                            entries.replaceAll(user -> applies.test(user.dn()) && !readable.contains(user.dn())
+                                    ? user.withUnreadable(attribute)
+                                    : user));
+        }
     }
 
     /**
@@ -338,7 +376,7 @@ public final class LdapSession {
      * Returns a normalized form of a DN, so that equivalent DNs compare equal. The result starts with {@code dn:}, so
      * that it cannot be confused with a login name.
      */
-    private static String normalized(String dn) {
+    static String normalized(String dn) {
         try {
             return "dn:" + DN.normalize(dn);
         } catch (LDAPException invalid) {

@@ -119,7 +119,7 @@ public final class FastLogin {
                 verified = client;
                 used = token;
                 byte[] response = Objects.requireNonNull(mechanism.proof(token.secret(), "Responder", bindings));
-                return SaslStep.Success.byPassword(response, username, token.passwordVersion());
+                return new SaslStep.Success(response, username, token.until(), false, token.passwordVersion(), true);
             }
         }
         attempt.failed();
@@ -149,7 +149,9 @@ public final class FastLogin {
         if (mechanism == null && used != null && !invalidate && store.isDueForRotation(used)) {
             mechanism = used.mechanism();
         }
-        FastToken issued = mechanism == null ? null : store.create(jid, mechanism, success.passwordVersion());
+        FastToken issued = mechanism == null || !success.allowsToken()
+                ? null
+                : store.create(jid, mechanism, success.passwordVersion(), success.until(), used);
         boolean firstUse = used != null && used.equals(before.next());
         if (issued == null && !firstUse && !invalidate) {
             return CompletableFuture.completedFuture(Optional.empty());

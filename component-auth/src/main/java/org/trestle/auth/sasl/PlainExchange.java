@@ -71,7 +71,8 @@ final class PlainExchange implements SaslExchange {
             attempt.succeeded();
         }
         return refusal == null
-                ? SaslStep.Success.byPassword(new byte[0], username, verdict.passwordVersion())
+                ? new SaslStep.Success(
+                        new byte[0], username, verdict.until(), false, verdict.passwordVersion(), verdict.allowsToken())
                 : SaslStep.Failure.of(refusal, account(username));
     }
 

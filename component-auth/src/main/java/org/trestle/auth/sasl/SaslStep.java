@@ -19,17 +19,24 @@ public sealed interface SaslStep {
      * @param byToken whether the token in its URL authenticated it
      * @param passwordVersion identifies the password from which the client's credential derives, or is empty if there is
      *     none; a FAST token is valid only as long as that password
+     * @param allowsToken whether the client may obtain a FAST token
      */
-    record Success(byte[] data, String username, @Nullable Instant until, boolean byToken, String passwordVersion)
+    record Success(
+            byte[] data,
+            String username,
+            @Nullable Instant until,
+            boolean byToken,
+            String passwordVersion,
+            boolean allowsToken)
             implements SaslStep {
         /** Creates the result of a successful login whose credential is not derived from a password. */
         public Success(byte[] data, String username, @Nullable Instant until, boolean byToken) {
-            this(data, username, until, byToken, "");
+            this(data, username, until, byToken, "", false);
         }
 
         /** Creates the result of a successful login with a password or a FAST token. */
         public static Success byPassword(byte[] data, String username, String passwordVersion) {
-            return new Success(data, username, null, false, passwordVersion);
+            return new Success(data, username, null, false, passwordVersion, true);
         }
 
         /** Creates the result of a successful login that did not use a token in the connection URL. */

@@ -75,6 +75,11 @@ public interface Credentials {
                 : keys.all().stream().map(ScramKey::version).toList();
     }
 
+    /** Returns whether an external account source, such as a directory, manages the account's password. */
+    default boolean isExternal(String jid) {
+        return false;
+    }
+
     /**
      * Checks a password with an external account source, such as a directory. Returns null if the account has no such
      * source. The stage fails if the source cannot be asked.

@@ -72,6 +72,17 @@ final class FastLoginTest extends MechanismsHarness {
     }
 
     @Test
+    void aChainOfTokensEndsHoweverOftenItIsRenewed() throws Exception {
+        Instant end = now.plus(FastTokenStore.MAX_CHAIN_AGE);
+        String token = issue("phone");
+        for (now = now.plus(Duration.ofDays(10)); now.isBefore(end); now = now.plus(Duration.ofDays(10))) {
+            token = use("phone", token, false);
+        }
+        assertEquals("credentials-expired", refusal("phone", token));
+        assertEquals("", use("phone", issue("phone"), false));
+    }
+
+    @Test
     void aClientCanInvalidateItsToken() throws Exception {
         String token = issue("phone");
         now = now.plus(FastTokenStore.ROTATION_AGE);

@@ -48,7 +48,8 @@ final class LdapAccountWriter {
         for (int start = 0; start < updates.size(); start += UPDATES_PER_CHANGE) {
             List<SyncPlan.Update> batch = updates.subList(start, Math.min(updates.size(), start + UPDATES_PER_CHANGE));
             Change.Builder change = Change.of();
-            batch.forEach(update -> links.write(change, update.account(), update.link(), update.suspended(), false));
+            batch.forEach(update ->
+                    links.write(change, update.account(), update.link(), update.suspended(), update.passwordEnded()));
             if (await(cluster.tables().commit(change.build())).applied()) {
                 batch.stream()
                         .filter(update ->
@@ -83,7 +84,7 @@ final class LdapAccountWriter {
             for (LdapUser user : batch) {
                 ExternalAccountStore.AccountState account = links.read(jid(user));
                 if (account != null && account.link() == null && !account.isLocal()) {
-                    updates.add(new SyncPlan.Update(account, user.link(), false));
+                    updates.add(new SyncPlan.Update(account, user.link(), false, false));
                 }
             }
             update(updates);

@@ -1,14 +1,19 @@
 package org.trestle.node.ldap;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.auth.accounts.ExternalAccountStore;
 import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.ldap.LdapClient;
@@ -39,6 +44,9 @@ final class LdapDomain {
 
     private static final int MAX_LOGIN_ATTEMPTS = 3;
 
+    /** How long a login lasts if the service account cannot see whether the user is disabled. Only a bind then shows that. */
+    static final Duration UNVERIFIED_LOGIN_LIFETIME = Duration.ofMinutes(15);
+
     /** The result of a synchronization. {@code remaining} counts the groups, rosters and vCards left for later runs. */
     record SyncReport(
             int users,
@@ -54,6 +62,7 @@ final class LdapDomain {
     private final Timers timers;
     private final String domain;
     private final ExternalAccountStore links;
+    private final CredentialRevocations revocations;
     private final LdapAccountWriter writer;
     private final RosterGroupReader groupReader;
     private final SharedRosterSync rosters;
@@ -67,6 +76,7 @@ final class LdapDomain {
         this.timers = timers;
         this.domain = settings.domain();
         this.links = new ExternalAccountStore(cluster.tables());
+        this.revocations = accounts.revocations();
         this.writer = new LdapAccountWriter(cluster, accounts, domain);
         this.groupReader = new RosterGroupReader(timers);
         this.rosters = new SharedRosterSync(cluster.tables(), domain);
@@ -108,7 +118,7 @@ final class LdapDomain {
                     return PasswordVerdict.refused(LoginRefusal.DISABLED);
                 }
             } else if (!user.link().equals(account.link()) || account.status().suspended()) {
-                writer.update(List.of(new SyncPlan.Update(account, user.link(), false)));
+                writer.update(List.of(SyncPlan.Update.of(account, user)));
             } else if (account.status().isBlocked(timers.now())) {
                 trace.record(
                         LdapLoginStep.ACCOUNT,
@@ -118,10 +128,29 @@ final class LdapDomain {
                 return PasswordVerdict.refused(LoginRefusal.DISABLED);
             } else {
                 trace.record(LdapLoginStep.ACCOUNT, true, account.jid() + " is linked to the entry");
-                return PasswordVerdict.accepted(user.link().passwordVersion());
+                return accepted(user, login.passwordExpiry());
             }
         }
         throw new ConsoleException("the account " + writer.jid(user) + " is being changed concurrently; try again");
+    }
+
+    /** Returns the verdict for a password that the directory has accepted, limited to the time for which that answer holds. */
+    private PasswordVerdict accepted(LdapUser user, @Nullable Instant passwordExpiry) {
+        Instant now = timers.now();
+        boolean graceLogin = passwordExpiry != null && !passwordExpiry.isAfter(now);
+        Instant previousValidUntil = user.password().previousValidUntil();
+        Instant until = Stream.of(
+                        previousValidUntil,
+                        graceLogin ? null : passwordExpiry,
+                        user.unreadable() == null ? null : now.plus(UNVERIFIED_LOGIN_LIFETIME))
+                .filter(Objects::nonNull)
+                .min(Comparator.naturalOrder())
+                .orElse(null);
+        // A bind does not show which of the two passwords the client has. If the account is known to have had an
+        // earlier
+        // one, the client gets no token yet. The password of a new user is recent too, but has no predecessor.
+        boolean mayBePrevious = previousValidUntil != null && revocations.minGeneration(writer.jid(user)) > 0;
+        return new PasswordVerdict(null, user.link().passwordVersion(), until, !graceLogin && !mayBePrevious);
     }
 
     /**

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.ExternalAccountStore;
 import org.trestle.auth.ldap.LdapUser;
@@ -52,8 +53,21 @@ final class SyncPlan {
         ADOPT
     }
 
-    /** An update of an existing account: its link to a directory entry, and whether it is suspended. */
-    record Update(ExternalAccountStore.AccountState account, ExternalAccountStore.Link link, boolean suspended) {}
+    /**
+     * An update of an existing account: its link to a directory entry, and whether it is suspended.
+     *
+     * @param passwordEnded whether the password with which its devices have logged in is no longer valid
+     */
+    record Update(
+            ExternalAccountStore.AccountState account,
+            ExternalAccountStore.Link link,
+            boolean suspended,
+            boolean passwordEnded) {
+        static Update of(ExternalAccountStore.AccountState account, LdapUser user) {
+            return new Update(
+                    account, user.link(), !user.mayLogIn(), account.isLocal() || user.revokesLoginsOf(account.link()));
+        }
+    }
 
     final List<Update> updates = new ArrayList<>();
 
@@ -119,6 +133,7 @@ final class SyncPlan {
             }
         });
         decideMissing(linked, listing);
+        reportUnreadable(listing);
         decideSuccessors(linked);
         if (!unusable.isEmpty()) {
             problems.add(
@@ -133,6 +148,22 @@ final class SyncPlan {
      */
     boolean isReliable() {
         return reliable;
+    }
+
+    private void reportUnreadable(LdapUserListing listing) {
+        Map<String, List<String>> namesByAttribute = new TreeMap<>();
+        listing.users()
+                .forEach((name, entries) -> entries.stream()
+                        .filter(LdapUser::permitted)
+                        .map(LdapUser::unreadable)
+                        .filter(Objects::nonNull)
+                        .forEach(attribute -> namesByAttribute
+                                .computeIfAbsent(attribute, first -> new ArrayList<>())
+                                .add(name)));
+        namesByAttribute.forEach((attribute, names) -> problems.add("the service account cannot read " + attribute
+                + ", so it is unknown whether these users are disabled, and their clients must repeat the password every "
+                + LdapDomain.UNVERIFIED_LOGIN_LIFETIME.toMinutes() + " minutes: " + abbreviate(names)
+                + "; allow the service account to read that attribute"));
     }
 
     private void planLinked(String name, ExternalAccountStore.AccountState account, List<LdapUser> entries) {
@@ -168,8 +199,11 @@ final class SyncPlan {
     }
 
     private void update(ExternalAccountStore.AccountState account, LdapUser user) {
+        if (user.unreadable() != null && account.status().suspended()) {
+            return; // The user may still be disabled. Only a successful login shows otherwise.
+        }
         if (!user.link().equals(account.link()) || account.status().suspended() == user.mayLogIn()) {
-            updates.add(new Update(account, user.link(), !user.mayLogIn()));
+            updates.add(Update.of(account, user));
         }
         if (user.mayLogIn()) {
             active.add(user);
@@ -244,6 +278,7 @@ final class SyncPlan {
                             account,
                             new ExternalAccountStore.Link(
                                     Objects.requireNonNull(account.link()).entryId(), HELD_MARKER),
+                            true,
                             true));
                 }
             }
@@ -258,7 +293,7 @@ final class SyncPlan {
     }
 
     private void suspend(ExternalAccountStore.AccountState account) {
-        updates.add(new Update(account, Objects.requireNonNull(account.link()), true));
+        updates.add(new Update(account, Objects.requireNonNull(account.link()), true, true));
     }
 
     static String abbreviate(List<String> names) {

@@ -525,10 +525,11 @@ public final class ClientSession extends Endpoint {
         }
         Instant until = stream().validUntil();
         if (until != null && isConnected() && !context().timers().now().isBefore(until)) {
-            // The client's certificate has expired. End the stream but keep the session, so that the client can resume
-            // it with a new certificate (RFC 6120 4.9.3.16).
+            // The client's certificate has expired, or its directory must check the password again. End the stream but
+            // keep the session, so that the client can resume it after a new login (RFC 6120 4.9.3.16).
             abortConnection(StreamError.of(
-                    StreamError.Condition.RESET, "the certificate that this stream was opened with has expired"));
+                    StreamError.Condition.RESET,
+                    "the login or certificate that this stream was opened with has expired"));
         } else if (manager.isOverdue()) {
             abortConnection(StreamError.of(
                     StreamError.Condition.CONNECTION_TIMEOUT,
