@@ -18,7 +18,7 @@ import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.devices.AccountDevices;
 import org.trestle.xmpp.feature.devices.Device;
-import org.trestle.xmpp.feature.push.PushFeature;
+import org.trestle.xmpp.feature.push.PushRegistrationStore;
 import org.trestle.xmpp.jid.BareJid;
 
 /** The commands that list a user's devices and FAST tokens (XEP-0484), and that log devices out. */
@@ -60,7 +60,7 @@ public final class UserDeviceCommands {
     public UserDeviceCommands(Cluster cluster, Accounts accounts) {
         this.cluster = cluster;
         this.accounts = accounts;
-        this.devices = new AccountDevices(cluster, accounts, PushFeature::devices);
+        this.devices = new AccountDevices(cluster, accounts, PushRegistrationStore::devices);
     }
 
     public List<ConsoleCommand<?>> commands() {

@@ -41,6 +41,7 @@ import org.trestle.xmpp.feature.offline.OfflineFeature;
 import org.trestle.xmpp.feature.ping.PingFeature;
 import org.trestle.xmpp.feature.pubsub.PubSubFeature;
 import org.trestle.xmpp.feature.push.PushFeature;
+import org.trestle.xmpp.feature.push.PushRegistrationStore;
 import org.trestle.xmpp.feature.register.RegisterFeature;
 import org.trestle.xmpp.feature.roster.RosterFeature;
 import org.trestle.xmpp.feature.stanzaid.StanzaIdFeature;
@@ -80,7 +81,7 @@ public final class XmppFeatureCatalog {
                 new ContactFeature(),
                 new AdHocFeature(),
                 new AdminFeature(),
-                new DevicesFeature(PushFeature::devices),
+                new DevicesFeature(PushRegistrationStore::devices),
                 new RegisterFeature(),
                 new HostMetaFeature(),
                 new CallsFeature(),

@@ -14,7 +14,6 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.fast.FastTokenSlots;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.session.DeviceNames;
 
@@ -23,7 +22,7 @@ public final class AccountDevices {
     /** Returns the devices of an account that get push notifications, each with the resource that it last used. */
     @FunctionalInterface
     public interface PushDevices {
-        Map<String, String> of(Tables tables, BareJid account);
+        Map<String, String> of(Cluster cluster, BareJid account);
     }
 
     private final Cluster cluster;
@@ -38,7 +37,7 @@ public final class AccountDevices {
 
     /** Returns the devices, ordered by name. */
     public List<Device> list(BareJid account) {
-        Map<String, String> push = pushDevices.of(cluster.tables(), account);
+        Map<String, String> push = pushDevices.of(cluster, account);
         Map<String, String> descriptions = new TreeMap<>(push);
         Map<String, List<String>> resources = new HashMap<>();
         for (Binding session : cluster.directory().bindings(account.toString())) {

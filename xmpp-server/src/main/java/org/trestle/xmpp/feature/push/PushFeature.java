@@ -1,11 +1,8 @@
 package org.trestle.xmpp.feature.push;
 
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.DiscoInfo;
@@ -68,15 +65,6 @@ public final class PushFeature implements Feature {
             }
             return null;
         });
-    }
-
-    /** Returns the devices of an account that get notifications, each with the resource that it last used. */
-    public static Map<String, String> devices(Tables tables, BareJid account) {
-        Map<String, String> devices = new HashMap<>();
-        new PushRegistrationStore(tables)
-                .of(account)
-                .forEach(each -> devices.put(each.credential().device(), each.resource()));
-        return devices;
     }
 
     /**

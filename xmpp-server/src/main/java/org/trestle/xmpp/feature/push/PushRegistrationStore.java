@@ -1,6 +1,7 @@
 package org.trestle.xmpp.feature.push;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -13,6 +14,7 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
@@ -25,7 +27,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.DeviceNames;
 
 /** Stores the push registrations of each account in one replicated row, oldest first. Thread-safe. */
-final class PushRegistrationStore {
+public final class PushRegistrationStore {
     /**
      * The maximum number of push registrations per account. A further one replaces the oldest, because an uninstalled
      * app does not remove its registration.
@@ -44,6 +46,15 @@ final class PushRegistrationStore {
     PushRegistrationStore(Tables tables) {
         this.tables = tables;
         this.revocations = new CredentialRevocations(tables);
+    }
+
+    /** Returns the devices of an account that get notifications, each with the resource that it last used. */
+    public static Map<String, String> devices(Cluster cluster, BareJid account) {
+        Map<String, String> devices = new HashMap<>();
+        new PushRegistrationStore(cluster.tables())
+                .of(account)
+                .forEach(each -> devices.put(each.credential().device(), each.resource()));
+        return devices;
     }
 
     /** Starts watching the table, to maintain the fingerprint index that {@link #owner} uses. */
