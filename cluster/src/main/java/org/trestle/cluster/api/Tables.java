@@ -16,6 +16,11 @@ import org.trestle.cluster.budget.Priority;
  * completed on this node. Thread-safe.
  */
 public interface Tables {
+    /**
+     * The argument of {@link #awaitAppliedEverywhere(Predicate)} for a change that must take effect on every node before
+     * the caller continues, such as a revocation.
+     */
+    Predicate<NodeId> ALL_SLOW_MEMBERS = member -> true;
 
     /**
      * The result of a change, which is either applied or, if the row {@code conflict} was not as expected, rejected as

@@ -82,7 +82,7 @@ public final class CredentialRevocations {
         }
         return tables.commit(change.build()).thenCompose(outcome -> {
             if (outcome.applied()) {
-                return tables.awaitAppliedEverywhere().exceptionally(lost -> null);
+                return tables.awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS).exceptionally(lost -> null);
             }
             return attempt < MAX_ATTEMPTS
                     ? revoke(jid, devices, attempt + 1)

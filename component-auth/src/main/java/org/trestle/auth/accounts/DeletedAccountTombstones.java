@@ -162,7 +162,8 @@ public final class DeletedAccountTombstones {
         // Each node ends the sessions of a deleted account when it applies the deletion. Wait until all nodes have done
         // so and the last writes of those sessions are applied, so that the cleanup finds every right that the account
         // has acquired.
-        CompletionStage<Void> steps = tables.awaitAppliedEverywhere().thenCompose(applied -> tables.barrier());
+        CompletionStage<Void> steps =
+                tables.awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS).thenCompose(applied -> tables.barrier());
         for (Cleaner cleaner : cleaners) {
             steps = steps.thenComposeAsync(done -> cleaner.clean(names, deleted), executor);
         }

@@ -460,7 +460,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
 
     private CompletionStage<Void> confirmed(String key, CompletionStage<Tables.Outcome> commit) {
         return commit.thenCompose(outcome -> outcome.applied()
-                ? tables.awaitAppliedEverywhere().exceptionally(lost -> null)
+                ? tables.awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS).exceptionally(lost -> null)
                 : failed(
                         ErrorCategory.BUSY,
                         "account " + key + " was changed by somebody else at the same moment; try again"));

@@ -14,6 +14,7 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.StateFullException;
+import org.trestle.cluster.api.Tables;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.store.StoreException;
 import org.trestle.xmpp.feature.calls.space.MeetingSpaceException;
@@ -44,7 +45,9 @@ public final class Await {
      * Waits, for a bounded time, until the other reachable nodes have applied everything that this node has applied.
      */
     public static void appliedEverywhere(Cluster cluster) throws ConsoleException {
-        done(cluster.tables().awaitAppliedEverywhere().exceptionally(lost -> null), CHANGE_TIMEOUT);
+        done(
+                cluster.tables().awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS).exceptionally(lost -> null),
+                CHANGE_TIMEOUT);
     }
 
     public static <T> T membership(CompletionStage<T> stage) throws ConsoleException {

@@ -138,7 +138,7 @@ final class ArchiveShipper {
             // Evict the records only after every node has applied the new eviction horizon, which tells it that old
             // records may exist only in PostgreSQL. A node that has not applied it could forward a query to a node that
             // has already evicted records, and mistake the partial answer for a complete one.
-            await(tables.awaitAppliedEverywhere());
+            await(tables.awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS));
             await(store.write().add(eviction).commit());
         }
         return true;

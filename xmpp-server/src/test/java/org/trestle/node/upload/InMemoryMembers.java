@@ -45,6 +45,7 @@ public final class InMemoryMembers implements Timers {
     /** One member. The first member that is up leads. */
     public final class Member implements Cluster, NodeRpc {
         public volatile boolean up = true;
+        public volatile boolean diskStalled;
         public volatile int level = Cluster.LEVEL_VERIFIED_DATA;
 
         private final NodeId id = new NodeId("%016x".formatted(members.size() + 1));
@@ -106,7 +107,8 @@ public final class InMemoryMembers implements Timers {
                             address,
                             true,
                             each.up,
-                            Duration.ofMinutes(each.up ? 0 : 5)))
+                            Duration.ofMinutes(each.up || each.diskStalled ? 0 : 5),
+                            each.diskStalled))
                     .toList();
             NodeId leader = peers.stream()
                     .filter(ClusterStatus.Peer::up)

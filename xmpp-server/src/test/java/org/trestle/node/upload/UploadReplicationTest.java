@@ -102,6 +102,14 @@ final class UploadReplicationTest {
     }
 
     @Test
+    void aFileOnAStalledDiskGetsANewCopy() throws Exception {
+        cluster.node(1).upload("a", null, CONTENT);
+        cluster.node(1).member.diskStalled = true;
+        cluster.node(1).member.up = false;
+        cluster.await("both other nodes hold it", () -> cluster.holders().size() == 2);
+    }
+
+    @Test
     void anUploadFailsUnlessASecondNodeStoresIt() throws Exception {
         cluster.node(1).member.up = false;
         cluster.node(2).freeBytes = 0;

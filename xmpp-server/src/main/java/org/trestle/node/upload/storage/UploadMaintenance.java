@@ -66,7 +66,7 @@ public final class UploadMaintenance implements AutoCloseable {
         this.settings = settings;
         this.timers = timers;
         this.monitor = new BackgroundTaskHealth("upload-maintenance", registry);
-        this.repairer = new UploadRepairer(contents);
+        this.repairer = new UploadRepairer(contents, timers::nanos);
         this.orphans = new OrphanCollector(contents, repairer);
         this.scrubber = new UploadScrubber(contents, this::requestPass, timers.nanos());
         nextPassNanos = timers.nanos();

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
@@ -30,6 +31,7 @@ final class UploadRepairer {
 
     private final UploadContentStore contents;
     private final Cluster cluster;
+    private final LongSupplier nanos;
 
     /**
      * For each under-replicated file, by upload ID, the number of maintenance passes during which it has been
@@ -40,22 +42,33 @@ final class UploadRepairer {
     private Map<String, Integer> stillWaiting = new HashMap<>();
     private Set<NodeId> alive = Set.of();
 
-    UploadRepairer(UploadContentStore contents) {
+    /** When this node first saw each member out of service with a stalled disk. Such a member still answers pings. */
+    private final Map<NodeId, Long> stalledSinceNanos = new HashMap<>();
+
+    UploadRepairer(UploadContentStore contents, LongSupplier nanos) {
+        this.nanos = nanos;
         this.contents = contents;
         this.cluster = contents.cluster;
     }
 
     /**
-     * Returns the voting members that are up, or were heard from within {@link #HOLDER_TIMEOUT}. Only copies on these
+     * Returns the voting members that are up, or have been down for less than {@link #HOLDER_TIMEOUT}. Only copies on these
      * nodes count as replicas.
      */
     Set<NodeId> aliveNodes() {
         return cluster.status().peers().stream()
-                .filter(peer -> peer.voting()
-                        && (peer.up()
-                                || (peer.lastHeard() != null && peer.lastHeard().compareTo(HOLDER_TIMEOUT) < 0)))
+                .filter(peer -> peer.voting() && downtime(peer).compareTo(HOLDER_TIMEOUT) < 0)
                 .map(ClusterStatus.Peer::id)
                 .collect(Collectors.toSet());
+    }
+
+    private Duration downtime(ClusterStatus.Peer peer) {
+        if (!peer.up() && peer.diskStalled()) {
+            long now = nanos.getAsLong();
+            return Duration.ofNanos(now - stalledSinceNanos.computeIfAbsent(peer.id(), first -> now));
+        }
+        stalledSinceNanos.remove(peer.id());
+        return peer.up() ? Duration.ZERO : Objects.requireNonNullElse(peer.lastHeard(), HOLDER_TIMEOUT);
     }
 
     void beginPass() {

@@ -164,7 +164,7 @@ final class WebSessionStore {
         return tables.get(TABLE, key) == null
                 ? CompletableFuture.completedFuture(null)
                 : tables.commit(Change.of().delete(TABLE, key).build())
-                        .thenCompose(done -> tables.awaitAppliedEverywhere());
+                        .thenCompose(done -> tables.awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS));
     }
 
     private boolean isExpired(Session session) {
