@@ -3,6 +3,7 @@ package org.trestle.node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.SshAccessStore;
@@ -221,7 +222,8 @@ final class AdminInterfaceWiring {
         return new BridgeConfigWriter(
                 cluster,
                 new NodeAddress(config.listen().address(), config.listen().component()),
-                () -> CertificateFingerprint.of(services.keys.own().certificate()));
+                () -> CompletableFuture.supplyAsync(
+                        () -> CertificateFingerprint.of(services.keys.own().certificate()), services.changes::submit));
     }
 
     private BackupCommands.Dependencies backup() {

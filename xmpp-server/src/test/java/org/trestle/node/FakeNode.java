@@ -365,7 +365,10 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                         spaces(),
                         callBridges,
                         data,
-                        new BridgeConfigWriter(cluster(), new NodeAddress("0.0.0.0", 5223), () -> "3b".repeat(32))),
+                        new BridgeConfigWriter(
+                                cluster(),
+                                new NodeAddress("0.0.0.0", 5223),
+                                () -> CompletableFuture.completedFuture("3b".repeat(32)))),
                 new SshCommands.Dependencies(
                         cluster(),
                         operators,

@@ -4,6 +4,7 @@ import com.typesafe.config.ConfigUtil;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.trestle.auth.callbridge.CallBridge;
@@ -26,13 +27,17 @@ public final class BridgeConfigWriter {
 
     /**
      * @param listen the address and the component port on which this node listens
-     * @param fingerprint supplies the fingerprint of this node's certificate
+     * @param fingerprint supplies the fingerprint of this node's certificate, once the node has applied its pending
+     *     settings. A new domain replaces the self-signed certificate
      */
-    public BridgeConfigWriter(Cluster cluster, NodeAddress listen, Supplier<String> fingerprint) {
+    public BridgeConfigWriter(Cluster cluster, NodeAddress listen, Supplier<CompletionStage<String>> fingerprint) {
         this.cluster = cluster;
         this.listen = listen;
         this.query = new ClusterQuery(cluster);
-        query.register(SUBJECT, () -> List.of(List.of(String.valueOf(listen.port()), fingerprint.get())));
+        query.register(
+                SUBJECT,
+                parameter ->
+                        fingerprint.get().thenApply(value -> List.of(List.of(String.valueOf(listen.port()), value))));
     }
 
     /**
