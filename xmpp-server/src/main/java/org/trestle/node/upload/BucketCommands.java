@@ -10,7 +10,7 @@ import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.CaBundle;
+import org.trestle.node.console.BucketOptions;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleRequest;
@@ -21,7 +21,6 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.store.blob.BlobStore;
-import org.trestle.store.blob.S3CredentialSource;
 import org.trestle.store.blob.S3Location;
 
 /** The {@code xmpp upload s3} commands. */
@@ -39,8 +38,7 @@ final class BucketCommands {
         return List.of(
                 CommandDefinition.change(
                         "xmpp upload s3 enable",
-                        "<url> [<access-key>] [--secret-file FILE] [--token-file FILE] [--credentials SOURCE]"
-                                + " [--region REGION] [--virtual-host] [--bundle FILE] [--force]",
+                        "<url> [<access-key>] " + BucketOptions.USAGE + " [--force]",
                         "tests an S3 bucket and moves the uploaded files there; bundle: the CA of its certificate",
                         BucketCommands::enable),
                 CommandDefinition.change(
@@ -70,7 +68,7 @@ final class BucketCommands {
 
     Confirmation enable(ConsoleRequest request) throws ConsoleException, IOException {
         requireLevel(Cluster.RESOURCE_LIMITS);
-        S3Location location = location(request);
+        S3Location location = BucketOptions.location(request);
         if (!location.hasPermanentKeys()) {
             requireLevel(Cluster.LEVEL_VERIFIED_DATA);
         }
@@ -100,37 +98,6 @@ final class BucketCommands {
         if (uploads.cluster.level() < level) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT, "a node still runs an older release; upgrade all nodes first");
-        }
-    }
-
-    private static S3Location location(ConsoleRequest request) throws ConsoleException, IOException {
-        String bundle = request.option("--bundle");
-        String trust = bundle == null ? "" : CaBundle.read(request, bundle);
-        String accessKey = request.argumentOrNull(1);
-        boolean hasToken = request.has("--token-file");
-        try {
-            S3Location place = S3Location.of(
-                    request.argument(0), request.option("--region"), request.has("--virtual-host"), trust);
-            S3CredentialSource source =
-                    S3CredentialSource.of(Objects.requireNonNullElse(request.option("--credentials"), "keys"));
-            if (source != S3CredentialSource.KEYS) {
-                if (accessKey != null || hasToken || request.has("--secret-file")) {
-                    throw new ConsoleException("--credentials " + source.id() + " takes no keys and no token");
-                }
-                return place.withSource(source);
-            }
-            if (accessKey == null) {
-                throw new ConsoleException(
-                        "give the access key after the URL, or use --credentials file, web-identity, container or instance");
-            }
-            // The arguments are checked first, so that a mistake in them is reported before the prompt for the secret.
-            place.withKeys(accessKey, "unknown", "");
-            return place.withKeys(
-                    accessKey,
-                    request.secret("--secret-file", "secret key", false),
-                    hasToken ? request.secret("--token-file", "session token", false) : "");
-        } catch (IllegalArgumentException invalid) {
-            throw new ConsoleException(String.valueOf(invalid.getMessage()), invalid);
         }
     }
 

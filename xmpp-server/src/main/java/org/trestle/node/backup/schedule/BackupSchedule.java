@@ -8,13 +8,14 @@ import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.store.blob.S3CredentialSource;
 import org.trestle.store.blob.S3Location;
 
 /**
  * When and where the cluster takes backups.
  *
  * @param destination an absolute path on the nodes, or the URL of a bucket
- * @param bucket the access to the bucket; null for a directory
+ * @param bucket the bucket with its credentials; null for a directory
  * @param anchor backups are due at this time plus each multiple of {@code interval}
  * @param keep the number of backups that are kept
  * @param maxAge the age of the latest complete backup at which the alarm is raised
@@ -22,25 +23,13 @@ import org.trestle.store.blob.S3Location;
  */
 record BackupSchedule(
         String destination,
-        @Nullable BucketAccess bucket,
+        @Nullable S3Location bucket,
         String passphrase,
         Instant anchor,
         Duration interval,
         int keep,
         Duration maxAge,
         boolean includesS3) {
-
-    /** The arguments of {@link S3Location#of} other than the URL. An empty region selects the default. */
-    record BucketAccess(String region, String accessKey, String secretKey, String trust) {
-        S3Location at(String url) {
-            return S3Location.of(url, region.isEmpty() ? null : region, accessKey, secretKey, trust);
-        }
-
-        @Override
-        public String toString() {
-            return accessKey;
-        }
-    }
 
     /** Returns the first time after {@code time} at which a backup is due. */
     Instant nextAfter(Instant time) {
@@ -52,10 +41,14 @@ record BackupSchedule(
         out.writeUTF(destination);
         out.writeBoolean(bucket != null);
         if (bucket != null) {
+            out.writeUTF(bucket.endpoint());
+            out.writeUTF(bucket.prefix());
             out.writeUTF(bucket.region());
             out.writeUTF(bucket.accessKey());
             out.writeUTF(bucket.secretKey());
             writeText(out, bucket.trust());
+            out.writeUTF(bucket.sessionToken());
+            out.writeUTF(bucket.source().id());
         }
         writeText(out, passphrase);
         out.writeLong(anchor.toEpochMilli());
@@ -68,13 +61,25 @@ record BackupSchedule(
     static BackupSchedule read(DataInputStream in) throws IOException {
         return new BackupSchedule(
                 in.readUTF(),
-                in.readBoolean() ? new BucketAccess(in.readUTF(), in.readUTF(), in.readUTF(), readText(in)) : null,
+                in.readBoolean() ? readBucket(in) : null,
                 readText(in),
                 Instant.ofEpochMilli(in.readLong()),
                 Duration.ofMillis(in.readLong()),
                 in.readInt(),
                 Duration.ofMillis(in.readLong()),
                 in.readBoolean());
+    }
+
+    private static S3Location readBucket(DataInputStream in) throws IOException {
+        return new S3Location(
+                in.readUTF(),
+                in.readUTF(),
+                in.readUTF(),
+                in.readUTF(),
+                in.readUTF(),
+                readText(in),
+                in.readUTF(),
+                S3CredentialSource.of(in.readUTF()));
     }
 
     private static void writeText(DataOutputStream out, String text) throws IOException {

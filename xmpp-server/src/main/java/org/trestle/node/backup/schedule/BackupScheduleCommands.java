@@ -11,7 +11,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -24,7 +23,7 @@ import org.trestle.node.backup.BackupCommands;
 import org.trestle.node.backup.BackupCreator;
 import org.trestle.node.backup.schedule.BackupScheduleStore.State;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.CaBundle;
+import org.trestle.node.console.BucketOptions;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
@@ -39,6 +38,7 @@ import org.trestle.node.console.Subsystem;
 import org.trestle.node.console.TimeArgument;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.store.blob.S3Location;
 
 /** The {@code backup schedule} commands. This class also starts and stops the scheduler with the node. */
 public final class BackupScheduleCommands implements Subsystem {
@@ -137,7 +137,7 @@ public final class BackupScheduleCommands implements Subsystem {
                 CommandDefinition.change(
                         "backup schedule set",
                         "<destination> [<access-key>] [--every TIME] [--at CLOCK] [--keep COUNT] [--max-age TIME] [--include-bucket]"
-                                + " [--password-file FILE] [--secret-file FILE] [--region REGION] [--bundle FILE] [--force]",
+                                + " [--password-file FILE] " + BucketOptions.USAGE + " [--force]",
                         "takes backups regularly, to a directory of the nodes or to the URL of an S3 bucket",
                         BackupScheduleCommands::set),
                 CommandDefinition.change(
@@ -171,7 +171,7 @@ public final class BackupScheduleCommands implements Subsystem {
         int kept = keep == null ? DEFAULT_KEEP : PageOptions.number("--keep", keep, 1, MAX_KEEP);
         String destination = request.argument(0).strip();
         List<String> lines = new ArrayList<>();
-        BackupSchedule.BucketAccess bucket = destination.contains("://") ? bucket(request, destination) : null;
+        S3Location bucket = destination.contains("://") ? BucketOptions.location(request) : null;
         if (bucket == null) {
             lines.addAll(checkDirectory(request, destination));
         }
@@ -202,27 +202,6 @@ public final class BackupScheduleCommands implements Subsystem {
             throw new ConsoleException(option + " must be at least " + DurationText.format(min));
         }
         return time;
-    }
-
-    private static BackupSchedule.BucketAccess bucket(ConsoleRequest request, String url)
-            throws ConsoleException, IOException {
-        String accessKey = request.argumentOrNull(1);
-        if (accessKey == null) {
-            throw new ConsoleException("the access key of the bucket is missing; give it after the URL");
-        }
-        String region = Objects.requireNonNullElse(request.option("--region"), "");
-        String bundle = request.option("--bundle");
-        String trust = bundle == null ? "" : CaBundle.read(request, bundle);
-        try {
-            // The arguments are checked first, so that a mistake in them is reported before the prompt for the secret.
-            new BackupSchedule.BucketAccess(region, accessKey, "unknown", trust).at(url);
-            BackupSchedule.BucketAccess bucket = new BackupSchedule.BucketAccess(
-                    region, accessKey, request.secret("--secret-file", "secret key", false), trust);
-            bucket.at(url);
-            return bucket;
-        } catch (IllegalArgumentException invalid) {
-            throw new ConsoleException(String.valueOf(invalid.getMessage()), invalid);
-        }
     }
 
     /** Requires that every node can write to the directory, because any of them may be the leader. Returns warnings. */

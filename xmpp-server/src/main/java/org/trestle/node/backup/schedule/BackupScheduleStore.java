@@ -3,11 +3,13 @@ package org.trestle.node.backup.schedule;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.store.blob.S3Location;
 
 /** Stores the {@link BackupSchedule} and the results of its backups in the replicated state. Thread-safe. */
 public final class BackupScheduleStore {
@@ -124,7 +126,11 @@ public final class BackupScheduleStore {
         if (schedule == null) {
             return List.of();
         }
-        BackupSchedule.BucketAccess bucket = schedule.bucket();
-        return bucket == null ? List.of(schedule.passphrase()) : List.of(schedule.passphrase(), bucket.secretKey());
+        S3Location bucket = schedule.bucket();
+        return bucket == null
+                ? List.of(schedule.passphrase())
+                : Stream.of(schedule.passphrase(), bucket.secretKey(), bucket.sessionToken())
+                        .filter(secret -> !secret.isEmpty())
+                        .toList();
     }
 }

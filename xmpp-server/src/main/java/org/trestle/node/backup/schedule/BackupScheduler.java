@@ -225,11 +225,10 @@ public final class BackupScheduler implements AutoCloseable {
     }
 
     BackupDestination open(BackupSchedule schedule) throws IOException {
-        BackupSchedule.BucketAccess bucket = schedule.bucket();
-        if (bucket == null) {
+        S3Location location = schedule.bucket();
+        if (location == null) {
             return new BackupDestination.Directory(Path.of(schedule.destination()));
         }
-        S3Location location = bucket.at(schedule.destination());
         return new BackupDestination.Bucket(node.buckets().connect(location), location.url(), node.data());
     }
 
