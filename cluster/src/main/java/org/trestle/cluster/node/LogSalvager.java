@@ -1,5 +1,7 @@
 package org.trestle.cluster.node;
 
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.ClusterUnavailableException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +24,9 @@ import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
  * running.
  */
 final class LogSalvager {
+    /** The copy must elect this node and apply its entries, which can take longer than one commit timeout. */
+    private static final int MAX_ATTEMPTS = 12;
+
     private final ClusterNodeDependencies components;
     private final NodeId self;
     private volatile @Nullable ReplicatedLog log;
@@ -52,9 +57,16 @@ final class LogSalvager {
                         components.timers())
                 .thenCompose(opened -> {
                     log = opened;
-                    return opened.barrier();
+                    return awaitApplied(opened, MAX_ATTEMPTS);
                 })
                 .thenAccept(index -> {});
+    }
+
+    private static CompletionStage<Long> awaitApplied(ReplicatedLog log, int attempts) {
+        return log.barrier()
+                .exceptionallyCompose(failure -> attempts > 1 && FailureCauses.cause(failure) instanceof ClusterUnavailableException
+                        ? awaitApplied(log, attempts - 1)
+                        : CompletableFuture.failedFuture(failure));
     }
 
     private static void copy(Path from, Path to) throws IOException {
