@@ -1,7 +1,5 @@
 package org.trestle.cluster.node;
 
-import org.trestle.cluster.api.FailureCauses;
-import org.trestle.cluster.api.ClusterUnavailableException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory;
@@ -64,9 +64,10 @@ final class LogSalvager {
 
     private static CompletionStage<Long> awaitApplied(ReplicatedLog log, int attempts) {
         return log.barrier()
-                .exceptionallyCompose(failure -> attempts > 1 && FailureCauses.cause(failure) instanceof ClusterUnavailableException
-                        ? awaitApplied(log, attempts - 1)
-                        : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(
+                        failure -> attempts > 1 && FailureCauses.cause(failure) instanceof ClusterUnavailableException
+                                ? awaitApplied(log, attempts - 1)
+                                : CompletableFuture.failedFuture(failure));
     }
 
     private static void copy(Path from, Path to) throws IOException {
