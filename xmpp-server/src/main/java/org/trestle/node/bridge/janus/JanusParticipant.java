@@ -50,6 +50,7 @@ final class JanusParticipant {
 
     private int publishRequests;
     private boolean answered;
+    private boolean offersScreen;
     private boolean mutedInJanus;
     private boolean closed;
 
@@ -99,6 +100,7 @@ final class JanusParticipant {
         if (answer == null) {
             MediaConnection connection = new MediaConnection(room, this, "send");
             sending = connection;
+            offersScreen = SdpSanitizer.offersScreen(offer);
             answer = connection
                     .message(
                             Map.of(
@@ -157,15 +159,18 @@ final class JanusParticipant {
 
     private void view(Iq iq, Element request) throws MalformedSdpException {
         List<Element> tiles = request.children();
-        if (tiles.size() > room.capacity) {
-            throw new MalformedSdpException("it has more tiles than a call has participants");
+        if (tiles.size() > 2 * room.capacity) {
+            throw new MalformedSdpException("it has more tiles than a call has videos");
         }
-        Map<String, Integer> heights = new HashMap<>();
+        Map<FeedSubscription.FeedStream, Integer> heights = new HashMap<>();
         for (Element tile : tiles) {
             String feed = String.valueOf(tile.attribute("feed"));
             int height = number(tile, "height", MAX_TILE_PIXELS);
             if (room.hasFeed(feed)) {
-                heights.put(feed, height);
+                boolean isScreen = FeedSource.SCREEN.protocolName().equals(tile.attribute("source"));
+                heights.put(
+                        new FeedSubscription.FeedStream(feed, isScreen ? FeedSource.SCREEN : FeedSource.CAMERA),
+                        height);
             }
         }
         subscription.view(heights, number(request, "loss", 100));
@@ -230,7 +235,7 @@ final class JanusParticipant {
                         "id",
                         participant.session(),
                         "mid",
-                        SdpSanitizer.AUDIO_MID,
+                        FeedSource.MICROPHONE.mid(),
                         "mute",
                         mute))
                 .whenComplete((done, failure) -> failIf(failure));
@@ -240,9 +245,16 @@ final class JanusParticipant {
         return sending != null && sending.isConnected();
     }
 
+    /** Returns whether the participant shares a screen beside its camera. Its presence alone does not prove that. */
+    boolean sharesScreen() {
+        return offersScreen && participant.state().screen();
+    }
+
     void connected(MediaConnection connection) {
         if (connection == sending) {
             room.publishersChanged();
+        } else {
+            updateSubscription();
         }
     }
 

@@ -84,10 +84,9 @@ final class JanusRoom implements CallMedia {
     }
 
     /** Returns the participants whose media reaches Janus. Only their feeds can be subscribed to. */
-    List<CallParticipant> publishers() {
+    List<JanusParticipant> publishers() {
         return participants.values().stream()
                 .filter(JanusParticipant::isPublishing)
-                .map(participant -> participant.participant)
                 .toList();
     }
 
@@ -115,7 +114,7 @@ final class JanusRoom implements CallMedia {
         JanusParticipant updated = participants.get(participant.session());
         if (updated != null) {
             updated.enforceMute();
-            // Select the simulcast layers again, because a shared screen needs different layers than a camera.
+            // The participant may have started or stopped sharing a screen.
             publishersChanged();
         }
     }

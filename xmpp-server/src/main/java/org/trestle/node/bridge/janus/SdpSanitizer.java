@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,12 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SdpSanitizer {
     static final int MAX_OFFER_CHARS = 32 << 10;
-    static final int MAX_ANSWER_CHARS = 100 << 10;
-
-    /** The identifier of the audio section in an offer. The video section follows it. */
-    static final String AUDIO_MID = "0";
-
-    static final String VIDEO_MID = "1";
+    static final int MAX_ANSWER_CHARS = 120 << 10;
 
     private static final int MAX_LINE_CHARS = 1024;
     private static final int MAX_SECTION_LINES = 300;
@@ -38,7 +34,7 @@ final class SdpSanitizer {
     private static final Set<String> FLAGS =
             Set.of("sendrecv", "sendonly", "recvonly", "inactive", "rtcp-mux", "rtcp-rsize");
     private static final Map<String, Pattern> ATTRIBUTES = Map.ofEntries(
-            rule("group", "BUNDLE(?: \\w{1,16}){1,100}"),
+            rule("group", "BUNDLE(?: \\w{1,16}){1,200}"),
             rule("ice-ufrag", "[A-Za-z0-9+/]{4,256}"),
             rule("ice-pwd", "[A-Za-z0-9+/]{22,256}"),
             rule("ice-options", "[\\w +/-]{1,64}"),
@@ -72,16 +68,33 @@ final class SdpSanitizer {
     }
 
     /**
-     * Validates and sanitizes the SDP offer with which a browser publishes its media. The offer must have one audio
-     * section and one video section.
+     * Validates and sanitizes the SDP offer with which a browser publishes its media. The offer must have one section
+     * for each {@link FeedSource}, but may omit the two of the screen.
      */
     static String offer(String sdp) throws MalformedSdpException {
         List<String> lines = rebuild(sdp, MAX_OFFER_CHARS, true);
         require(
-                outline(lines).equals(List.of("m=audio", "a=mid:" + AUDIO_MID, "m=video", "a=mid:" + VIDEO_MID)),
-                "an offer needs an audio section with mid 0 and a video section with mid 1");
-        require(count(lines, "a=rid:") <= MAX_SIMULCAST_LAYERS, "it has more than three simulcast layers");
+                outline(lines).equals(offerOutline(false)) || outline(lines).equals(offerOutline(true)),
+                "an offer needs an audio section with mid 0 and a video section with mid 1, and may add a video"
+                        + " section with mid 2 and an audio section with mid 3");
+        for (String section : join(lines).split("\r\nm=")) {
+            require(
+                    count(section.lines().toList(), "a=rid:") <= MAX_SIMULCAST_LAYERS,
+                    "it has more than three simulcast layers");
+        }
         return join(lines);
+    }
+
+    /** Returns whether a sanitized offer has the sections of a screen. */
+    static boolean offersScreen(String offer) {
+        return outline(offer.lines().toList()).equals(offerOutline(true));
+    }
+
+    private static List<String> offerOutline(boolean withScreen) {
+        return Stream.of(FeedSource.values())
+                .filter(source -> withScreen || !source.belongsToScreen())
+                .flatMap(source -> Stream.of("m=" + source.media(), "a=mid:" + source.mid()))
+                .toList();
     }
 
     /**

@@ -26,9 +26,12 @@ final class FakeJanus {
 
     boolean hung;
 
+    /** Whether a receiving connection is established as soon as its offer is answered. */
+    boolean connectsReceivers = true;
+
     private final Deque<JanusMessage> unanswered = new ArrayDeque<>();
     private final Map<String, Long> publishers = new HashMap<>();
-    private final Map<Long, List<String>> subscriptions = new HashMap<>();
+    private final Map<Long, List<List<String>>> subscriptions = new HashMap<>();
     private long lastId;
 
     FakeJanus(ScheduledExecutorService loop) {
@@ -48,6 +51,10 @@ final class FakeJanus {
                 case "message" -> {
                     reply(request, "ack", Map.of());
                     reply(request, "event", plugin(request.number("handle_id"), request.object("body")));
+                    if (connectsReceivers
+                            && request.object("body").text("request").equals("start")) {
+                        connect(request.number("handle_id"));
+                    }
                 }
                 default -> reply(request, "ack", Map.of());
             }
@@ -64,21 +71,46 @@ final class FakeJanus {
                 publishers.put(body.text("id"), handle);
                 yield Map.of("jsep", Map.of("type", "answer", "sdp", "answer for " + body.text("id")));
             }
-            case "join", "subscribe" -> {
-                List<String> feeds = subscriptions.computeIfAbsent(handle, key -> new ArrayList<>());
-                body.objects("streams").forEach(stream -> feeds.add(stream.text("feed")));
-                List<Map<String, String>> streams = new ArrayList<>();
-                for (String feed : feeds) {
-                    for (String type : List.of("audio", "video")) {
-                        streams.add(Map.of("type", type, "mid", String.valueOf(streams.size()), "feed_id", feed));
+            case "join", "subscribe", "unsubscribe" -> {
+                List<List<String>> subscribed = subscriptions.computeIfAbsent(handle, key -> new ArrayList<>());
+                for (JanusMessage stream : body.objects("streams")) {
+                    List<String> feedAndMid = List.of(stream.text("feed"), stream.text("mid"));
+                    if (!subscribed.remove(feedAndMid)) {
+                        subscribed.add(feedAndMid);
                     }
+                }
+                List<Map<String, String>> streams = new ArrayList<>();
+                for (List<String> stream : subscribed) {
+                    streams.add(Map.of(
+                            "mid",
+                            String.valueOf(streams.size()),
+                            "feed_id",
+                            stream.get(0),
+                            "feed_mid",
+                            stream.get(1)));
                 }
                 yield Map.of(
                         "plugindata", Map.of("data", Map.of("streams", streams)),
-                        "jsep", Map.of("type", "offer", "sdp", SampleSdp.withPairs(feeds.size())));
+                        "jsep", Map.of("type", "offer", "sdp", SampleSdp.withPairs(streams.size() / 2)));
             }
+            case "configure" ->
+                body.members().containsKey("update")
+                        ? Map.of(
+                                "jsep",
+                                Map.of(
+                                        "type",
+                                        "offer",
+                                        "sdp",
+                                        SampleSdp.withPairs(
+                                                subscriptions.get(handle).size() / 2)))
+                        : Map.of();
             default -> Map.of();
         };
+    }
+
+    /** Reports that the connection of a handle is established. */
+    void connect(long handle) {
+        session.receive(Json.text(Map.of("janus", "webrtcup", "sender", handle)));
     }
 
     private void reply(JanusMessage request, String type, Map<String, ?> members) {

@@ -100,8 +100,12 @@ final class JanusCallFixture implements BridgeClusterLink {
 
     /** Joins, and establishes the sending connection. */
     void connect(String user) {
+        connect(user, SampleSdp.OFFER_WITH_SCREEN);
+    }
+
+    void connect(String user, String offer) {
         join(user, true);
-        publish(user, SampleSdp.OFFER);
+        publish(user, offer);
         janus.event(feed(user), "webrtcup", Map.of());
         janus.answerAll();
     }
@@ -115,6 +119,17 @@ final class JanusCallFixture implements BridgeClusterLink {
                 .build());
         receive(Presence.of(
                 Presence.Type.AVAILABLE, client(user), CALL.withResource(user), content.toArray(Element[]::new)));
+    }
+
+    void share(String user, boolean screen) {
+        receive(Presence.of(
+                Presence.Type.AVAILABLE,
+                client(user),
+                CALL.withResource(user),
+                Element.parse("<nick xmlns='http://jabber.org/protocol/nick'>" + user + "</nick>"),
+                Element.of("media", CallsFeature.NAMESPACE)
+                        .attribute("screen", screen ? "on" : "off")
+                        .build()));
     }
 
     void leave(String user) {

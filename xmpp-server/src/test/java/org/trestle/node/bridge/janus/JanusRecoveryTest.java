@@ -104,6 +104,18 @@ final class JanusRecoveryTest {
     }
 
     @Test
+    void feedThatJanusForgetsBeforeItReportsTheEndCostsOthersNoRejoin() {
+        call.connect("ben");
+        call.connect("cyd");
+        call.janus.refusals.put("join", 428);
+        call.connect("ann");
+        call.janus.event(call.feed("cyd"), "hangup", Map.of("reason", "ICE failed"));
+        call.advance(Duration.ofSeconds(1));
+        assertEquals(0, rejoins("ann"));
+        assertEquals(3, call.received("ann", "offer").get(0).children().size(), "two streams and the SDP");
+    }
+
+    @Test
     void offerThatJanusRejectsIsABadRequest() {
         call.join("ann", true);
         call.janus.refusals.put("joinandconfigure", 437);

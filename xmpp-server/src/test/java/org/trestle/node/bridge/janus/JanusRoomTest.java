@@ -3,6 +3,7 @@ package org.trestle.node.bridge.janus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,78 @@ final class JanusRoomTest {
                 .map(stream -> stream.attribute("feed"))
                 .filter(Objects::nonNull)
                 .distinct()
+                .toList();
+    }
+
+    @Test
+    void screenIsReceivedBesideTheCameraOnlyWhileItIsShared() {
+        call.connect("ann");
+        call.connect("ben");
+        assertEquals(List.of("microphone", "camera"), answeredSources("ann"));
+        call.share("ben", true);
+        assertEquals(List.of("microphone", "camera", "screen", "screen-audio"), answeredSources("ann"));
+        call.share("ben", false);
+        assertEquals(List.of("microphone", "camera"), answeredSources("ann"));
+    }
+
+    @Test
+    void screenThatWasNeverOfferedIsNotSubscribed() {
+        call.connect("ann");
+        call.connect("ben", SampleSdp.OFFER);
+        call.answer("ann");
+        call.share("ben", true);
+        assertEquals(1, call.received("ann", "offer").size());
+    }
+
+    @Test
+    void screensAreLimited() {
+        call.connect("ann");
+        for (int user = 0; user <= FeedSubscription.MAX_SCREENS; user++) {
+            call.connect("user" + user);
+            call.share("user" + user, true);
+        }
+        call.answer("ann");
+        assertEquals(
+                FeedSubscription.MAX_SCREENS,
+                answeredSources("ann").stream().filter("screen"::equals).count());
+    }
+
+    @Test
+    void secondOfferWaitsUntilTheConnectionIsEstablished() {
+        call.janus.connectsReceivers = false;
+        call.connect("ann");
+        call.connect("ben");
+        call.connect("cyd");
+        call.answer("ann");
+        assertEquals(1, call.received("ann", "offer").size());
+        List<JanusMessage> messages = call.janus.ofType("message");
+        call.janus.connect(messages.get(messages.size() - 1).number("handle_id"));
+        call.janus.answerAll();
+        assertEquals(2, call.received("ann", "offer").size());
+    }
+
+    @Test
+    void freedSectionsAreOfferedAsInactiveBeforeTheyAreReused() {
+        call.connect("ben");
+        call.connect("cyd");
+        call.connect("ann");
+        call.answer("ann");
+        call.leave("ben");
+        assertEquals(1, call.received("ann", "offer").size());
+        call.connect("dan");
+        assertEquals(
+                List.of(call.feed("cyd")), feeds(call.received("ann", "offer").get(1)));
+        call.answer("ann");
+        assertTrue(feeds(call.received("ann", "offer").get(2)).contains(call.feed("dan")));
+    }
+
+    /** Answers the latest offer, and returns the sources of its streams. */
+    private List<String> answeredSources(String user) {
+        List<Element> offers = call.received(user, "offer");
+        assertEquals("result", call.answer(user));
+        return offers.get(offers.size() - 1).children().stream()
+                .map(stream -> stream.attribute("source"))
+                .filter(Objects::nonNull)
                 .toList();
     }
 

@@ -9,6 +9,16 @@ final class SampleSdp {
             a=simulcast:send l;m;~h
             """;
 
+    static final String OFFER_WITH_SCREEN = OFFER + """
+            m=video 9 UDP/TLS/RTP/SAVPF 96
+            a=mid:2
+            a=rid:l send
+            a=rid:m send
+            a=rid:h send
+            m=audio 9 UDP/TLS/RTP/SAVPF 111
+            a=mid:3
+            """;
+
     static final String CANDIDATE = "candidate:1 1 udp 2122260223 192.0.2.7 50000 typ host";
 
     private SampleSdp() {}
