@@ -56,13 +56,13 @@ export async function admitGuest(credentials, onCase) {
 }
 
 /**
- * Logs in with a user's own account, and asks for a ticket.
- * @param {Record<string, string>} credentials as for a guest; the owner needs only the call ID
- * @param {{user: string, password: string, others: string[]}} login
+ * Logs in with an existing account, and asks for a ticket.
+ * @param {Record<string, string>} credentials as for a guest, but the owner needs only the call ID; or an earlier `ticket`
+ * @param {{user: string, password: string, others: string[], token?: import('./authentication.js').LoginToken}} login
  * @returns {Promise<{client: Client, admission: Admission}>}
  */
-export async function admitUser(credentials, {user, password, others}) {
-  const client = new Client([location.host, ...others], user, password);
+export async function admitUser(credentials, {user, password, others, token}) {
+  const client = new Client([location.host, ...others], user, password, token);
   await client.start().catch((failure) => {
     if (!(failure instanceof XmppError)) throw new JoinError('login');
     throw new JoinError(failure.condition === 'temporary-auth-failure' ? 'too-often' : 'sign-in');
@@ -71,6 +71,7 @@ export async function admitUser(credentials, {user, password, others}) {
     return {client, admission: await requestTicket(client, credentials)};
   } catch (failure) {
     client.close();
+    client.revokeToken();
     throw new JoinError((failure instanceof XmppError && REFUSALS[failure.condition]) || 'service');
   }
 }

@@ -1,226 +1,118 @@
-// The call view: a tile per participant, in a grid or around the active speaker, and the controls.
-import {button, deviceSelectors, deviceButton, icon, initials, videoElement, screenButton} from './controls.js';
+// The page during a call. It assembles the stage, the side panel and the controls, and plays the sound.
+import {button, deviceButton, deviceSelectors, icon, screenButton, showDialog} from './controls.js';
+import {showInvitation} from './invitation.js';
+import {showNotices} from './notices.js';
+import {admissionButtons} from './people-view.js';
+import {listenForShortcuts, shortcutHelp} from './shortcuts.js';
 import {SidePanel} from './side-panel.js';
-import {gridTile, SpeakerTracker, speakerTiles} from './stage-layout.js';
-import {el, fill} from '../shared/dom.js';
-import {copy, toast} from '../shared/components.js';
-import {t} from '../shared/i18n.js';
+import {Speakers} from './speakers.js';
+import {Stage} from './stage.js';
+import {el, fill, fillIfChanged} from '../shared/dom.js';
+import {formatNumber, t} from '../shared/i18n.js';
 
-/**
- * @typedef {import('./call.js').Call} Call
- * @typedef {import('./call.js').Person} Person
- * @typedef {{tile: HTMLElement, face: HTMLElement, who: HTMLElement, name: string, stream: MediaStream | null}} Tile
- */
-
-const SPEAKING_LEVEL = 0.02, SAMPLE_MILLIS = 250;
-/** With this many participants or more, a call starts in the speaker view. */
-const MIN_SPEAKER_VIEW_PARTICIPANTS = 7;
-/** The gap between tiles, as in stage.css, and the width below which a tile gets a smaller caption. */
-const GAP_PIXELS = 8, SMALL_TILE_PIXELS = 160;
-/** Denser displays do not get larger video, because the difference is hardly visible. */
-const MAX_PIXEL_RATIO = 1.5;
-/** With this many participants or more, the local preview becomes a regular tile. */
-const MIN_GRID_PARTICIPANTS = 4;
-/** The delay in milliseconds before the reconnection notice appears. Failover usually finishes sooner. */
+/** The delay before the status of a lost connection becomes a notice on the stage. A failover usually finishes sooner. */
 const NOTICE_DELAY_MILLIS = 2_000;
 
-/** @param {string} jid */
-const nicknameOf = (jid) => jid.slice(jid.indexOf('/') + 1);
-
 export class CallView {
-  /** The tiles by nickname, which stays the same when the call moves to another bridge. @type {Map<string, Tile>} */
-  #tiles = new Map();
   #end = new AbortController();
-  #stage = el('div', {class: 'stage'});
-  #link = el('span', {class: 'good'});
-  /** The live region for screen readers. */
-  #announcer = el('p', {class: 'unseen', role: 'status'});
-  #notice = el('div', {class: 'over', role: 'status', hidden: true});
-  #own = el('figure', {class: 'tile own'});
-  #locked = el('span', {class: 'locked', hidden: true}, icon('lock'), el('span', {class: 'label'}, t('join.locked')));
-  #noticeTimer = 0;
-  #speakers = new SpeakerTracker();
-  /** The user's choice of the speaker view, or null if it depends on the call. @type {boolean | null} */
-  #speakerView = null;
-  #viewToggle = el('button', {class: 'toggle view', type: 'button', title: t('join.speaker-view'), onclick: () => this.#toggleView()},
-    icon('speaker-view'), el('span', {class: 'label'}, t('join.speaker-view')));
-  /** The nickname of the participant whose shared screen is featured. @type {string | undefined} */
-  #presenter;
+  #speakers = new Speakers();
+  #status = el('span', {class: 'link', role: 'status'});
+  #locked = el('span', {class: 'locked'}, icon('lock'), el('span', {class: 'label'}, t('join.locked')));
+  #placeholder = el('div', {class: 'middle'});
+  #banners = {lost: el('div', {class: 'over'}), blocked: el('div', {class: 'over'}), waiting: el('div', {class: 'over'})};
+  #hand = button('hand', t('join.hand'), () => { this.#call.hand = !this.#call.hand; });
+  /** Since when the connection has been lost, or 0. */
+  #lostSince = 0;
+  #call;
+  #stage;
+  #panel;
+  #toggles;
+  #screen;
+  #invite;
 
   /**
    * @param {HTMLElement} page
-   * @param {Call} call
-   * @param {{invitation: string, leave: () => void}} how
+   * @param {import('./call.js').Call} call
+   * @param {{link: string, leave: () => void}} options `link` is the link by which the participant has come
    */
-  constructor(page, call, {invitation, leave}) {
-    const {signal} = this.#end, {own} = call;
-    this.call = call;
-    this.alone = el('div', {class: 'middle'}, el('h2', {}, t('join.alone')), el('p', {}, t('join.alone.why')),
-      el('button', {class: 'button', type: 'button', onclick: () => copy(invitation)}, t('join.invite')));
-    const devices = el('dialog', {class: 'dialog', 'aria-labelledby': 'devices'}, el('form', {method: 'dialog'},
-      el('h2', {id: 'devices'}, t('join.devices')), deviceSelectors(own, signal), el('button', {class: 'button main'}, t('join.done'))));
-    const title = el('h1', {class: 'cut', tabindex: '-1', title: call.admission.name}, el('bdi', {}, call.admission.name));
-    document.title = `${call.admission.name} · Trestle`;
-    this.#own.append(videoElement(own.picture, true), el('span', {class: 'face', 'aria-hidden': 'true'}, initials(call.name)),
-      el('figcaption', {class: 'who'}, t('join.you')));
-    this.#stage.append(this.#notice, this.alone, this.#own);
-    const panel = new SidePanel(call, signal);
-    fill(page, el('main', {class: 'call'},
-      el('header', {class: 'head'}, title, this.#locked, this.#link, this.#viewToggle, panel.toggles),
-      el('div', {class: 'body'}, this.#stage, panel.element), this.#announcer, devices,
-      el('footer', {class: 'controls'},
-        deviceButton(own, 'audio', signal), deviceButton(own, 'video', signal), screenButton(own, signal),
-        button('choose', t('join.devices'), () => devices.showModal()), button('leave', t('join.leave'), leave))));
-    title.focus();
-    call.addEventListener('change', () => this.#show(), {signal});
-    call.addEventListener('disconnected', () => this.#lost(true), {signal});
-    call.addEventListener('reconnected', () => this.#lost(false), {signal});
-    call.addEventListener('muted', () => toast(t('join.muted-by-owner')), {signal});
-    own.addEventListener('video', () => this.#show(), {signal});
-    own.addEventListener('speaker', () => { for (const {tile} of this.#tiles.values()) this.#useSpeaker(tile); }, {signal});
-    const timer = setInterval(() => this.#markSpeakers(), SAMPLE_MILLIS);
-    const resizes = new ResizeObserver(() => this.#arrange());
-    resizes.observe(this.#stage);
-    document.addEventListener('visibilitychange', () => this.#arrange(), {signal});
-    signal.addEventListener('abort', () => {
-      clearInterval(timer);
-      resizes.disconnect();
+  constructor(page, call, {link, leave}) {
+    const {signal} = this.#end, {own, admission} = call;
+    this.#call = call;
+    this.#invite = () => showInvitation(call, link);
+    const stage = this.#stage = new Stage(call, this.#placeholder, signal), panel = this.#panel = new SidePanel(call, signal);
+    const microphone = deviceButton(own, 'audio', signal), camera = deviceButton(own, 'video', signal), screen = this.#screen = screenButton(own, signal);
+    const invite = el('button', {class: 'toggle', type: 'button', title: t('join.invite'), onclick: this.#invite}, icon('invite'), el('span', {class: 'label'}, t('join.invite')));
+    const settings = button('choose', t('join.devices'), () => {
+      const closed = new AbortController();
+      showDialog(t('join.devices'), deviceSelectors(own, closed.signal), shortcutHelp(shortcuts), el('button', {class: 'button main'}, t('join.done')))
+        .addEventListener('close', () => closed.abort());
     });
-    this.#show();
+    /** @type {import('./shortcuts.js').Shortcut[]} */
+    const shortcuts = [
+      {key: 'm', label: t('join.microphone'), control: microphone}, {key: 'v', label: t('join.camera'), control: camera},
+      {key: 'd', label: t('join.screen'), control: screen}, {key: 'r', label: t('join.hand'), control: this.#hand},
+      {key: 'c', label: t('join.chat'), control: panel.toggles.chat}, {key: 'p', label: t('join.people'), control: panel.toggles.people},
+      {key: 'w', label: t('join.speaker-view'), control: stage.viewToggle}, {key: '?', label: t('join.devices'), control: settings}];
+    listenForShortcuts(shortcuts, own, signal);
+    this.#toggles = el('div', {class: 'toggles'}, stage.viewToggle, invite, panel.toggles.people, panel.toggles.chat);
+    const title = el('h1', {class: 'cut', tabindex: '-1', title: admission.name}, el('bdi', {}, admission.name));
+    document.title = `${admission.name} · Trestle`;
+    fill(page, el('main', {class: 'call'},
+      el('header', {class: 'head'}, el('div', {class: 'about'}, title, this.#status), this.#locked, this.#toggles),
+      el('div', {class: 'body'}, el('div', {class: 'banners'}, ...Object.values(this.#banners)), stage.element, panel.element),
+      showNotices(call, () => panel.open === 'chat', signal),
+      el('footer', {class: 'controls'}, microphone, camera, screen, this.#hand, settings, button('leave', t('join.leave'), leave))));
+    title.focus();
+    for (const source of [call, this.#speakers]) source.addEventListener('change', () => this.#update(), {signal});
+    for (const type of ['click', 'keydown']) addEventListener(type, () => this.#speakers.unblock(), {signal});
+    this.#update();
   }
 
-  /** @param {boolean} lost */
-  #lost(lost) {
-    if (lost) {
-      this.#noticeTimer ||= setTimeout(() => this.#showNotice(true), NOTICE_DELAY_MILLIS);
-    } else {
-      clearTimeout(this.#noticeTimer);
-      this.#noticeTimer = 0;
-      this.#showNotice(false);
-    }
+  #update() {
+    const {people, media, own, isWaiting, isExtended, locked, hand} = this.#call;
+    // A participant who is shown as muted stays silent even if its page keeps sending.
+    this.#speakers.play([...people].flatMap(([jid, {audible, sharesScreen}]) => {
+      const {microphone, 'screen-audio': screenAudio} = media?.remote(jid)?.tracks ?? {};
+      return [...(microphone ? [{track: microphone, muted: !audible}] : []), ...(screenAudio && sharesScreen ? [{track: screenAudio, muted: false}] : [])];
+    }), own.intent.speaker);
+    this.#locked.hidden = !locked;
+    this.#toggles.hidden = isWaiting;
+    this.#hand.hidden = isWaiting || !isExtended;
+    this.#hand.setAttribute('aria-pressed', String(hand));
+    if (this.#screen) this.#screen.hidden = isWaiting && !own.isSharing;
+    this.#placeholder.hidden = people.size > 0 || own.isSharing;
+    fillIfChanged(this.#placeholder, isWaiting, () => (isWaiting ? [el('h2', {}, t('join.wait')), el('p', {}, t('join.wait.why'))]
+      : [el('h2', {}, t('join.alone')), el('p', {}, t('join.alone.why')), el('button', {class: 'button', type: 'button', onclick: this.#invite}, t('join.invite.title'))]));
+    this.#showStatus();
+    this.#showBanners();
+    this.#panel.update();
+    this.#stage.update();
   }
 
-  /** @param {boolean} lost */
-  #showNotice(lost) {
-    this.#notice.hidden = !lost;
-    fill(this.#notice, ...(lost ? [el('b', {}, t('join.lost')), t('join.lost.why')] : []));
-    this.#show();
+  #showStatus() {
+    const {people, health: {summary, own, others, jid}} = this.#call;
+    const quality = summary === 'own' ? own : others.get(jid), name = people.get(jid)?.name ?? '';
+    const words = summary === 'none' ? '' : t(['own', 'other', 'between'].includes(summary) ? `join.link.${summary}.${quality}` : `join.link.${summary}`, {name});
+    this.#status.className = `link ${summary === 'none' ? '' : summary === 'good' ? 'good' : 'poor'}`;
+    fillIfChanged(this.#status, words, () => [words && el('span', {class: 'cut'}, words)]);
+    this.#lostSince = summary === 'reconnecting' ? this.#lostSince || performance.now() : 0;
   }
 
-  #show() {
-    const {people, own, media} = this.call;
-    const present = new Set([...people.keys()].map(nicknameOf));
-    for (const [nickname, {tile, name}] of this.#tiles) {
-      if (present.has(nickname)) continue;
-      tile.remove();
-      this.#tiles.delete(nickname);
-      fill(this.#announcer, t('join.left', {name}));
-    }
-    for (const [jid, person] of people) this.#draw(this.#tiles.get(nicknameOf(jid)) ?? this.#add(jid, person), person, media?.remote(jid) ?? null);
-    this.alone.hidden = this.#tiles.size > 0;
-    this.#arrange();
-    this.#own.classList.toggle('blind', !own.isOn('video'));
-    const poor = !this.#notice.hidden || [...people.keys()].some((jid) => media?.remote(jid)?.state !== 'connected');
-    this.#locked.hidden = !this.call.locked;
-    this.#link.classList.toggle('poor', poor);
-    fill(this.#link, el('span', {class: 'label'}, t(poor ? 'join.link.poor' : 'join.link.good')));
-  }
-
-  #toggleView() {
-    this.#speakerView = this.#viewToggle.getAttribute('aria-pressed') !== 'true';
-    this.#arrange();
-  }
-
-  /** Returns the nickname of the participant who gets the large tile, if any. A shared screen takes precedence over the speaker. */
-  #featured() {
-    const sharing = [...this.call.people].filter(([, {shows}]) => shows === 'screen').map(([jid]) => nicknameOf(jid));
-    if (!sharing.includes(this.#presenter ?? '')) {
-      this.#presenter = sharing[0];
-      if (this.#presenter && !this.#speakerView) this.#speakerView = null; // A new presentation is shown large, also after a choice of the grid.
-    }
-    const wanted = this.#speakerView ?? (sharing.length > 0 || this.#tiles.size + 1 >= MIN_SPEAKER_VIEW_PARTICIPANTS);
-    this.#viewToggle.hidden = this.#tiles.size < 2;
-    this.#viewToggle.setAttribute('aria-pressed', String(wanted));
-    if (!wanted || this.#tiles.size < 2) return undefined;
-    const speaker = this.#speakers.speaker ?? '';
-    if (sharing.includes(speaker)) this.#presenter = speaker;
-    return this.#presenter ?? (this.#tiles.has(speaker) ? speaker : [...this.#tiles.keys()][0]);
-  }
-
-  /** Sizes the tiles, and tells the media module how large each video is shown. */
-  #arrange() {
-    const stage = {width: this.#stage.clientWidth - 1, height: this.#stage.clientHeight - 1}; // The client size is rounded up.
-    const featured = this.#featured(), others = this.#tiles.size, many = Boolean(featured) || others + 1 >= MIN_GRID_PARTICIPANTS;
-    const size = featured ? speakerTiles(stage, others, GAP_PIXELS) : {...gridTile(stage, many ? others + 1 : others, GAP_PIXELS), featuredHeight: 0};
-    this.#stage.classList.toggle('many', many);
-    this.#stage.classList.toggle('small', size.width < SMALL_TILE_PIXELS);
-    this.#stage.style.setProperty('--tile-width', `${size.width}px`);
-    this.#stage.style.setProperty('--tile-height', `${size.height}px`);
-    this.#stage.style.setProperty('--featured-height', `${size.featuredHeight}px`);
-    for (const jid of this.call.people.keys()) {
-      const isFeatured = nicknameOf(jid) === featured;
-      this.#tiles.get(nicknameOf(jid))?.tile.classList.toggle('featured', isFeatured);
-      const pixels = Math.max(1, isFeatured ? size.featuredHeight : size.height) * Math.min(devicePixelRatio, MAX_PIXEL_RATIO);
-      this.call.media?.displayed?.(jid, document.hidden ? 0 : Math.ceil(pixels));
-    }
-  }
-
-  /**
-   * @param {string} jid
-   * @param {Person} person
-   * @returns {Tile}
-   */
-  #add(jid, {name}) {
-    const face = el('span', {class: 'face', 'aria-hidden': 'true'}), who = el('figcaption', {class: 'who'});
-    const created = {tile: el('figure', {class: 'tile'}, face, who), face, who, name, stream: null};
-    this.#tiles.set(nicknameOf(jid), created);
-    this.#own.before(created.tile); // Moving an existing video element would pause it.
-    fill(this.#announcer, t('join.joined', {name}));
-    return created;
-  }
-
-  /**
-   * @param {Tile} tile
-   * @param {Person} person
-   * @param {import('./media-modes.js').RemoteMedia | null} remote
-   */
-  #draw(tile, {name, audible, shows}, remote) {
-    const stream = remote?.stream ?? null;
-    if (tile.stream !== stream) {
-      tile.stream = stream;
-      tile.tile.querySelector('video')?.remove();
-      if (stream) tile.tile.prepend(videoElement(stream, false));
-      this.#useSpeaker(tile.tile);
-    }
-    const video = tile.tile.querySelector('video');
-    if (video) video.muted = !audible; // A participant whom the owner has muted stays silent even if its page keeps sending.
-    const connecting = remote?.state !== 'connected';
-    tile.tile.classList.toggle('blind', (connecting && remote?.state !== 'disconnected') || shows === 'nothing'); // A briefly stalled video stays visible.
-    tile.tile.classList.toggle('whole', shows === 'screen');
-    tile.name = name;
-    fill(tile.face, initials(name));
-    fill(tile.who, !audible && icon('audio-off'), el('bdi', {class: 'cut', title: name}, name),
-      !audible && el('span', {class: 'unseen'}, t('join.muted')), connecting && el('span', {class: 'soft'}, t('join.link.poor')));
-  }
-
-  /** @param {HTMLElement} tile the tile to play on the selected speaker */
-  #useSpeaker(tile) {
-    const video = tile.querySelector('video');
-    if (video && 'setSinkId' in video) video.setSinkId(this.call.own.speaker).catch(() => undefined); // The device was unplugged.
-  }
-
-  #markSpeakers() {
-    let loudest = null, loudestLevel = SPEAKING_LEVEL;
-    for (const [jid, {audible}] of this.call.people) {
-      const level = audible ? this.call.media?.remote(jid)?.loudness() ?? 0 : 0;
-      this.#tiles.get(nicknameOf(jid))?.tile.classList.toggle('speaks', level > SPEAKING_LEVEL);
-      if (level > loudestLevel) [loudest, loudestLevel] = [nicknameOf(jid), level];
-    }
-    if (this.#speakers.sample(loudest, SAMPLE_MILLIS)) this.#arrange();
+  #showBanners() {
+    const call = this.#call, {lost, blocked, waiting} = this.#banners, [first] = call.waiting, more = call.waiting.length - 1;
+    lost.hidden = !this.#lostSince || performance.now() - this.#lostSince < NOTICE_DELAY_MILLIS;
+    fillIfChanged(lost, '', () => [el('span', {}, el('b', {}, t('join.lost')), t('join.lost.why'))]);
+    blocked.hidden = !this.#speakers.isBlocked;
+    // Any click starts the sound.
+    fillIfChanged(blocked, '', () => [el('span', {}, t('join.sound.blocked')), el('button', {class: 'button little', type: 'button'}, t('join.sound.start'))]);
+    waiting.hidden = !first || this.#panel.open === 'people';
+    fillIfChanged(waiting, [first, more], () => (first ? [
+      el('span', {}, el('b', {}, t('join.waiting.one', {name: first.name})), more > 0 && t('join.waiting.more', {count: formatNumber(more)})),
+      el('span', {class: 'actions'}, ...admissionButtons(call, first, 'banner'))] : []));
   }
 
   close() {
-    clearTimeout(this.#noticeTimer);
     this.#end.abort();
+    this.#speakers.play([], '');
   }
 }

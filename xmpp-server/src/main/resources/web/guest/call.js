@@ -1,14 +1,17 @@
 // A call: joins it, tracks the participants that the call bridge announces, and recovers from failures by rejoining. The media
 // belongs to a module from media-modes.js. The protocol is described in docs/reference/call-bridges.md.
 import {CALLS, JoinError, REFUSALS, requestTicket} from './admission.js';
+import {Announcement} from './announcement.js';
 import {Chat} from './chat.js';
 import {MEDIA_MODES} from './media-modes.js';
+import {nicknameOf, readPerson} from './participant.js';
+import {assess} from './quality.js';
+import {QualityReport, REPORT_MILLIS} from './quality-report.js';
 import {checkRelays, selectIceServers} from './relays.js';
 import {CLIENT, XmppError, xml} from './xmpp.js';
 
-const NICK = 'http://jabber.org/protocol/nick';
 const PING = 'urn:xmpp:ping';
-const ROOM = 'http://jabber.org/protocol/muc';
+const OCCUPANT = 'http://jabber.org/protocol/muc#user';
 const SERVICES = 'urn:xmpp:extdisco:2';
 /** The interval between pings to the call bridge, and the time after which an unanswered ping suggests a failure. */
 const PING_MILLIS = 1_000, PING_TIMEOUT_MILLIS = 600;
@@ -23,14 +26,8 @@ const MEDIA_TIMEOUT_MILLIS = 45_000;
 const PERMANENT_ERRORS = ['not-allowed', 'forbidden', 'gone', 'jid-malformed'];
 
 /**
- * @typedef {object} Person
- * @property {string} name
- * @property {boolean} audible
- * @property {string} shows `camera`, `screen` or `nothing`
- * @property {boolean} owner
- * @property {string} session changes when the participant rejoins
- * @property {boolean} here false if the bridge does not list the participant, who may be rejoining
- * @property {number} keepUntil the time until which a participant who is not listed is still shown
+ * @typedef {'mute' | 'remove' | 'lower-hand' | 'admit' | 'refuse' | 'promote' | 'demote' | 'lock' | 'unlock' | 'waiting-room-on'
+ *     | 'waiting-room-off'} Moderation
  */
 
 /** @param {Event} event */
@@ -39,15 +36,28 @@ const elementOf = (event) => /** @type {CustomEvent<Element>} */ (event).detail;
 /** @param {Element} stanza */
 const conditionOf = (stanza) => stanza.getElementsByTagNameNS(CLIENT, 'error')[0]?.firstElementChild?.localName ?? '';
 
-/** Emits `change`, `disconnected`, `reconnected` and `muted`, and `ended` with a {@link JoinError} when the call has ended for this participant. */
+/** Emits `change`, `muted` and `hand-lowered`, and `ended` with a {@link JoinError} when the call has ended for this participant. */
 export class Call extends EventTarget {
-  /** The other participants by their JID in the call. @type {Map<string, Person>} */
+  /** The other participants by their JID in the call. @type {Map<string, import('./participant.js').Person>} */
   people = new Map();
   /** @type {import('./media-modes.js').CallMedia | null} */
   media = null;
   chat = new Chat(this);
-  owner = false;
+  /** The local participant as the bridge describes it. */
+  self = {owner: false, moderator: false, hand: 0};
   locked = false;
+  hasWaitingRoom = false;
+  /** Whether the local participant is in the waiting room. */
+  isWaiting = false;
+  /** The guests in the waiting room, which only moderators learn. @type {{nickname: string, name: string}[]} */
+  waiting = [];
+  /** The bridge's proof that this participant has entered, which the server exchanges for a new ticket. */
+  receipt = '';
+  health = assess(true, undefined, []);
+  #announcement;
+  #report = new QualityReport();
+  #mode = '';
+  #ticks = 0;
   #listeners = new AbortController();
   #timer = 0;
   /** Counts the completed joins, so that late answers from an earlier stay are ignored. */
@@ -55,8 +65,6 @@ export class Call extends EventTarget {
   #isJoined = false;
   #connected = true;
   #recovering = false;
-  /** The bridge's proof that this participant has entered, which the server exchanges for a new ticket. */
-  #receipt = '';
   /** The join in flight, with the participants announced so far. @type {{named: Set<string>, finish: (failure?: Error) => void} | null} */
   #joining = null;
   /** Since when media has been expected, as long as neither a participant nor a media server has ever been reached. */
@@ -68,15 +76,16 @@ export class Call extends EventTarget {
   /**
    * @param {import('./client.js').Client} client a client that has logged in
    * @param {import('./admission.js').Admission} admission
-   * @param {{name: string, own: import('./devices.js').Devices, policy: RTCIceTransportPolicy}} participant
+   * @param {{name: string, own: import('./local-media.js').LocalMedia, hand: boolean, policy: RTCIceTransportPolicy}} participant
    */
-  constructor(client, admission, {name, own, policy}) {
+  constructor(client, admission, {name, own, hand, policy}) {
     super();
     const {signal} = this.#listeners;
     this.client = client;
     this.admission = admission;
     this.name = name;
     this.own = own;
+    this.#announcement = Object.assign(new Announcement(name, own), {hand});
     /** @type {RTCConfiguration} */
     this.network = {iceTransportPolicy: policy};
     client.addEventListener('presence', (event) => this.#presence(elementOf(event)), {signal});
@@ -93,17 +102,29 @@ export class Call extends EventTarget {
       this.#refreshRelays(); // The new server then pushes later changes.
       this.media?.resumed();
     }, {signal});
-    for (const kind of ['audio', 'video']) {
-      own.addEventListener(kind, () => {
-        if (this.#isJoined) this.#announce();
-        this.media?.trackChanged(kind);
-      }, {signal});
-    }
+    own.addEventListener('change', () => {
+      this.media?.tracksChanged();
+      this.#changed();
+    }, {signal});
   }
 
   /** Whether the packaged bridge hosts the call. A third-party bridge has no tickets, chat or moderation. */
   get isSpace() {
     return Boolean(this.admission.ticket);
+  }
+
+  /** Whether the bridge has raised hands, a waiting room and moderators. */
+  get isExtended() {
+    return this.#announcement.isExtended;
+  }
+
+  get hand() {
+    return this.#announcement.hand;
+  }
+
+  set hand(raised) {
+    this.#announcement.hand = raised;
+    this.#changed();
   }
 
   get #ownJid() {
@@ -114,7 +135,6 @@ export class Call extends EventTarget {
   async enter() {
     await this.#recover(ENTER_LIMIT_MILLIS, true);
     if (this.#listeners.signal.aborted) return;
-    this.#foundOthers = this.people.size > 0;
     this.#timer = setInterval(() => this.#tick(), PING_MILLIS);
     checkRelays(this.network.iceServers ?? []).then((verdict) => {
       if (verdict && !this.#reached) this.#end(new JoinError(verdict.cause, verdict.code));
@@ -124,7 +144,7 @@ export class Call extends EventTarget {
   /** Discards the media connections and joins again, on whichever bridge hosts the call now. This is the one recovery operation. */
   rejoin() {
     this.#isJoined = false;
-    this.#emit('disconnected');
+    this.#changed();
     this.#rejoinIfMoved();
   }
 
@@ -165,17 +185,17 @@ export class Call extends EventTarget {
   /** Obtains a new ticket. Returns false if it is not needed, because the bridge was only slow. */
   async #renew() {
     if (!this.isSpace) return true;
-    const next = await requestTicket(this.client, {ticket: this.#receipt || this.admission.ticket}).catch((failure) => {
+    const next = await requestTicket(this.client, {ticket: this.receipt || this.admission.ticket}).catch((failure) => {
       const condition = failure instanceof XmppError ? failure.condition : '';
-      if (condition === 'not-authorized') throw new JoinError('bridge');
-      throw condition === 'resource-constraint' && !this.#receipt ? new JoinError('full') : failure;
+      if (condition === 'not-authorized') throw new JoinError(this.receipt ? 'revoked' : 'bridge');
+      throw condition === 'resource-constraint' && !this.receipt ? new JoinError('full') : failure;
     });
     if (this.#isJoined && next.instance === this.admission.instance) return false;
     this.#isJoined = false;
     // A call that has moved has another JID. Its participants keep their nicknames, and so their tiles.
     const people = [...this.people];
     this.people.clear();
-    for (const [jid, person] of people) this.people.set(`${next.call}/${jid.split('/')[1]}`, person);
+    for (const [jid, person] of people) this.people.set(`${next.call}/${nicknameOf(jid)}`, person);
     this.admission = next;
     return true;
   }
@@ -198,7 +218,7 @@ export class Call extends EventTarget {
         else resolve();
       };
       this.#joining = {named: new Set(), finish};
-      this.#announce(this.admission.ticket);
+      this.client.send(this.#announcement.presence(this.#ownJid, this.admission.ticket));
     });
   }
 
@@ -211,54 +231,78 @@ export class Call extends EventTarget {
     for (const [jid, person] of this.people) {
       if (named && !named.has(jid)) Object.assign(person, {here: false, keepUntil: performance.now() + REJOIN_GRACE_MILLIS});
     }
+    if (this.media) this.#report.reconnects++;
+    else this.#foundOthers = this.people.size > 0;
     this.#joinCount++;
     this.#isJoined = true;
-    this.#receipt = joined?.getAttribute('receipt') ?? '';
+    this.isWaiting = false;
+    this.waiting = [];
+    this.receipt = joined?.getAttribute('receipt') ?? '';
     this.locked = joined?.getAttribute('locked') === 'true';
-    const createMedia = MEDIA_MODES[joined?.getAttribute('mode') ?? 'mesh'];
+    this.hasWaitingRoom = joined?.getAttribute('waiting-room') === 'true';
+    this.#announcement.isExtended = joined?.hasAttribute('waiting-room') ?? false;
+    this.#mode = joined?.getAttribute('mode') ?? 'mesh';
+    const createMedia = MEDIA_MODES[this.#mode];
     if (!createMedia) return this.#fail(new JoinError('bridge'));
-    const {client, people, own, network} = this, joinCount = this.#joinCount;
+    const {client, people, network} = this, joinCount = this.#joinCount;
     this.media?.close();
-    this.media = createMedia({client, people, own, network, callJid: this.admission.call, ownJid: this.#ownJid,
-      session: joined?.parentElement?.getAttribute('session') ?? '',
-      refresh: () => this.#refreshRelays(), changed: () => this.#changed(), rejoin: () => joinCount === this.#joinCount && this.rejoin()});
+    this.media = null;
+    if (joined?.getAttribute('muted') === 'true') this.own.setOn('audio', false);
+    this.media = createMedia({client, people, network, callJid: this.admission.call, ownJid: this.#ownJid,
+      session: joined?.parentElement?.getAttribute('session') ?? '', sources: this.#announcement.sources, track: (source) => this.#announcement.track(source),
+      refresh: () => this.#refreshRelays(), changed: () => this.#changed(), measured: (measurement) => this.#report.add(measurement),
+      failed: () => {
+        this.#report.failures++;
+        this.#sendReport();
+        this.#changed();
+      },
+      rejoin: () => joinCount === this.#joinCount && this.rejoin()});
     this.#joining?.finish();
     this.chat.resend();
-    this.#emit('reconnected');
-    this.#changed();
   }
 
-  leave() {
+  /** @param {Element} waiting the bridge's answer to a guest whom a moderator has yet to admit */
+  #wait(waiting) {
+    this.#isJoined = this.isWaiting = true;
+    this.receipt = waiting.getAttribute('receipt') ?? '';
+    this.media?.close();
+    this.media = null;
+    this.people.clear();
+    this.#joining?.finish();
+  }
+
+  /**
+   * Leaves the call, and closes the client.
+   * @param {boolean} final whether the admission ends too. Otherwise a reloaded page can use it.
+   */
+  leave(final) {
     if (this.#listeners.signal.aborted) return;
     this.#listeners.abort();
     clearInterval(this.#timer);
+    this.#sendReport();
     this.#isJoined = false;
     this.media?.close();
     this.people.clear();
-    this.#sendUnavailable();
+    this.#sendUnavailable(final ? xml('leave', CALLS) : '');
     this.client.close();
   }
 
   /**
-   * Asks the bridge to moderate; only the owner may.
-   * @param {'mute' | 'remove' | 'lock' | 'unlock'} action
-   * @param {string} [jid] the participant to mute or remove
+   * Asks the bridge to moderate, which only a moderator may.
+   * @param {Moderation} action
+   * @param {string} [nickname] the participant or the waiting guest concerned
    */
-  moderate(action, jid) {
-    return this.client.sendIq('set', this.admission.call, xml('moderate', CALLS, {action, nickname: jid?.split('/')[1]}));
+  moderate(action, nickname) {
+    return this.client.sendIq('set', this.admission.call, xml('moderate', CALLS, {action, nickname}));
   }
 
-  /**
-   * Sends presence with the local media state.
-   * @param {string} [ticket]
-   */
-  #announce(ticket) {
-    this.client.send(xml('presence', CLIENT, {to: this.#ownJid}, xml('x', ROOM), xml('nick', NICK, {}, this.name),
-      xml('media', CALLS, {audio: this.own.isOn('audio') ? 'on' : 'off', video: this.own.shows}), ticket ? xml('ticket', CALLS, {}, ticket) : ''));
+  /** @param {Element | string} [content] */
+  #sendUnavailable(content = '') {
+    this.client.send(xml('presence', CLIENT, {to: this.#ownJid, type: 'unavailable'}, content));
   }
 
-  #sendUnavailable() {
-    this.client.send(xml('presence', CLIENT, {to: this.#ownJid, type: 'unavailable'}));
+  #sendReport() {
+    if (this.isSpace) this.#report.send(this.client, this.admission.call, this.#mode);
   }
 
   async #refreshRelays() {
@@ -267,16 +311,23 @@ export class Call extends EventTarget {
   }
 
   #tick() {
-    if ([...this.people.values()].some(({here}) => !here)) this.#changed();
+    this.#changed();
+    if (++this.#ticks % (REPORT_MILLIS / PING_MILLIS) === 0) {
+      this.#sendReport();
+      if (this.isWaiting) this.#refreshRelays(); // The admission can come at any time, and the media then starts at once.
+    }
     // A page that was alone at first cannot tell whose network is at fault, unless it has a media server to reach.
-    const expectsMedia = this.media?.reachesServer !== undefined || (this.#foundOthers && this.people.size > 0);
+    const expectsMedia = this.media?.server !== undefined || (this.#foundOthers && this.people.size > 0);
     this.#unreachedSince = expectsMedia && !this.#reached ? this.#unreachedSince || performance.now() : 0;
     if (this.#unreachedSince && performance.now() - this.#unreachedSince > MEDIA_TIMEOUT_MILLIS) {
       this.#end(new JoinError(this.network.iceServers?.length ? 'media' : 'network'));
     }
     if (!this.isSpace || !this.#isJoined || !this.#connected) return;
     const joinCount = this.#joinCount;
-    const late = setTimeout(() => joinCount === this.#joinCount && this.#rejoinIfMoved(), PING_TIMEOUT_MILLIS);
+    const late = setTimeout(() => {
+      this.client.check();
+      if (joinCount === this.#joinCount) this.#rejoinIfMoved();
+    }, PING_TIMEOUT_MILLIS);
     this.client.sendIq('get', this.admission.call, xml('ping', PING)).then(() => clearTimeout(late), (failure) => {
       // A bridge that has restarted does not know its participants (XEP-0410).
       if (joinCount === this.#joinCount && this.#isJoined && failure instanceof XmppError && failure.condition === 'not-acceptable') this.rejoin();
@@ -285,16 +336,27 @@ export class Call extends EventTarget {
 
   /** @param {string} jid */
   #hasMedia(jid) {
-    return ['connected', 'disconnected'].includes(this.media?.remote(jid)?.state ?? '');
+    return this.media?.remote(jid)?.state === 'connected';
   }
 
-  /** Drops the participants who are gone. One whose media still arrives has only lost a server, and is kept. */
+  /**
+   * Drops the participants who are gone, assesses the connections, and announces any change of the local state. A participant whose
+   * media still arrives has only lost a server, and is kept.
+   */
   #changed() {
-    this.#reached ||= this.media?.reachesServer ?? false;
+    if (this.#listeners.signal.aborted) return;
+    this.#reached ||= this.media?.server?.state === 'connected';
     for (const [jid, {here, keepUntil}] of this.people) {
       this.#reached ||= this.#hasMedia(jid);
       if (!here && !this.#hasMedia(jid) && performance.now() >= keepUntil) this.#drop(jid);
     }
+    this.health = assess(this.#isJoined && this.#connected && !this.client.isSilent, this.media?.server, [...this.people].map(([jid, person]) => {
+      const remote = this.media?.remote(jid);
+      return {jid, state: remote?.state ?? (person.here ? 'connecting' : 'reconnecting'), quality: remote?.quality ?? '', reported: person.quality};
+    }));
+    // A good connection is not announced, because every presence goes to all participants.
+    this.#announcement.quality = this.health.own === 'good' ? '' : this.health.own;
+    if (this.#isJoined && this.#announcement.hasChanged) this.client.send(this.#announcement.presence(this.#ownJid));
     this.#emit('change');
   }
 
@@ -309,15 +371,12 @@ export class Call extends EventTarget {
     const from = presence.getAttribute('from') ?? '', type = presence.getAttribute('type');
     if (!from.startsWith(`${this.admission.call}/`)) return;
     // The bridge adds this element. A departure without it comes from a server that has lost the bridge.
-    const deliberate = presence.getElementsByTagNameNS(`${ROOM}#user`, 'x').length > 0;
-    if (from === this.#ownJid) return this.#ownPresence(presence, deliberate);
+    const deliberate = presence.getElementsByTagNameNS(OCCUPANT, 'x').length > 0;
     const known = this.people.get(from);
-    if (!type) {
-      const media = presence.getElementsByTagNameNS(CALLS, 'media')[0], participant = presence.getElementsByTagNameNS(CALLS, 'participant')[0];
-      this.people.set(from, {
-        name: presence.getElementsByTagNameNS(NICK, 'nick')[0]?.textContent?.trim().slice(0, 80) || '?',
-        audible: media?.getAttribute('audio') !== 'off', shows: media?.getAttribute('video') ?? 'camera',
-        owner: this.isSpace && participant?.getAttribute('owner') === 'true', session: participant?.getAttribute('session') ?? '', here: true, keepUntil: 0});
+    if (from === this.#ownJid) {
+      this.#ownPresence(presence, deliberate);
+    } else if (!type) {
+      this.people.set(from, readPerson(presence, this.isSpace));
       this.#joining?.named.add(from);
       if (this.#isJoined) this.media?.participantChanged(from);
     } else if (deliberate) {
@@ -335,25 +394,23 @@ export class Call extends EventTarget {
   #ownPresence(presence, deliberate) {
     const type = presence.getAttribute('type'), condition = conditionOf(presence);
     if (!type) {
-      const joined = presence.getElementsByTagNameNS(CALLS, 'joined')[0];
-      this.owner = this.isSpace && presence.getElementsByTagNameNS(CALLS, 'participant')[0]?.getAttribute('owner') === 'true';
-      if (this.isSpace ? !joined : this.#isJoined) return;
-      this.#completeJoin(joined);
-      const media = presence.getElementsByTagNameNS(CALLS, 'media')[0];
-      // A device may have changed while the join was in flight.
-      if (media?.getAttribute('video') !== this.own.shows || (media.getAttribute('audio') === 'on') !== this.own.isOn('audio')) this.#announce();
+      const [joined, waiting] = ['joined', 'waiting'].map((name) => presence.getElementsByTagNameNS(CALLS, name)[0]);
+      this.self = readPerson(presence, this.isSpace);
+      if (!this.self.moderator) this.waiting = [];
+      if (this.isSpace && waiting) this.#wait(waiting);
+      else if (this.isSpace ? joined : !this.#isJoined) this.#completeJoin(joined);
     } else if (presence.querySelector('status[code="307"]')) {
-      this.#fail(new JoinError('removed'));
+      this.#fail(new JoinError(['refused', 'revoked', 'replaced'].find((name) => presence.getElementsByTagNameNS(CALLS, name).length) ?? 'removed'));
     } else if (type === 'unavailable') {
       if (this.#isJoined && deliberate && !this.isSpace) this.#end(new JoinError('bridge'));
       else if (this.#isJoined) this.rejoin();
     } else if (!this.isSpace && condition === 'registration-required') {
       this.#fail(new JoinError('bridge'));
     } else if (this.#joining) {
-      const full = condition === 'resource-constraint' && !this.#receipt;
+      const full = condition === 'resource-constraint' && !this.receipt;
       this.#joining.finish(full ? new JoinError('full') : new XmppError(condition));
     } else if (condition === 'policy-violation') {
-      setTimeout(() => this.#isJoined && this.#announce(), PING_MILLIS);
+      setTimeout(() => this.#announcement.refused(), PING_MILLIS);
     } else if (this.#isJoined) {
       this.rejoin();
     }
@@ -370,13 +427,18 @@ export class Call extends EventTarget {
       this.rejoin();
     } else if (name === 'locked') {
       this.locked = notice.getAttribute('value') === 'true';
-      this.#changed();
+    } else if (name === 'waiting-room') {
+      this.hasWaitingRoom = notice.getAttribute('value') === 'true';
+    } else if (name === 'waiting') {
+      this.waiting = [...notice.children].map((guest) => ({nickname: guest.getAttribute('nickname') ?? '', name: guest.getAttribute('name') ?? ''}));
     } else if (name === 'muted') {
-      if (this.own.isOn('audio')) this.own.toggle('audio');
-      this.#emit('muted');
-    } else {
-      this.media?.handleNotice(notice);
+      this.own.setOn('audio', false);
+      this.#emit(name);
+    } else if (name === 'hand-lowered') {
+      this.hand = false;
+      this.#emit(name);
     }
+    this.#changed();
   }
 
   /** @param {Element} iq */
@@ -394,7 +456,8 @@ export class Call extends EventTarget {
   /** @param {boolean} connected whether the XMPP session has a connection */
   #connection(connected) {
     this.#connected = connected;
-    this.#emit(connected && this.#isJoined ? 'reconnected' : 'disconnected');
+    if (!connected) this.#report.reconnects++;
+    this.#changed();
   }
 
   /** @param {JoinError} failure ends the join in flight, or else the call */

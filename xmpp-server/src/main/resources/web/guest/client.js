@@ -1,4 +1,5 @@
 // An XMPP session that survives reconnects. It is resumed (XEP-0198) if possible, and otherwise started again.
+import {authenticate} from './authentication.js';
 import {openFirst} from './sockets.js';
 import {CLIENT, XmppError, withTimeout, STANZAS, Stream, TIMEOUT_MILLIS, xml} from './xmpp.js';
 
@@ -10,7 +11,9 @@ const WATCH_MILLIS = 250;
 /** An acknowledgement is requested after this time without input, and at this interval while stanzas are unacknowledged. */
 const IDLE_MILLIS = 1_250, ACKNOWLEDGE_MILLIS = 5_000;
 /** If that request is unanswered for this long, the session moves as soon as another connection can be opened. */
-const SUSPECT_MILLIS = 1_500;
+const SUSPECT_MILLIS = 750;
+/** The timeouts of consecutive attempts to open a socket. They start short, because TCP retries slowly once the network is back. */
+const OPEN_MILLIS = [2_000, 2_000, 3_000, 5_000, 10_000, TIMEOUT_MILLIS];
 /** How long to keep reconnecting, in milliseconds. */
 const RECONNECT_LIMIT_MILLIS = 180_000;
 
@@ -45,17 +48,20 @@ export class Client extends EventTarget {
   #requestedAt = 0;
   /** The earliest time of the next attempt to replace a silent connection. */
   #replaceAt = 0;
+  #failedOpens = 0;
 
   /**
    * @param {string[]} hosts with their ports, nearest first
    * @param {string} user a bare JID
    * @param {string} password
+   * @param {import('./authentication.js').LoginToken} [token] makes the client obtain a login token, or log in with it if there is no password
    */
-  constructor(hosts, user, password) {
+  constructor(hosts, user, password, token) {
     super();
     this.hosts = hosts;
     this.user = user;
     this.password = password;
+    this.token = token;
     this.domain = user.split('@')[1].toLowerCase();
   }
 
@@ -77,9 +83,12 @@ export class Client extends EventTarget {
   }
 
   /** Opens a socket to any server, beginning with the one after the current server. Resolves to null if none answers. */
-  #openNext() {
-    const next = this.#host + 1;
-    return openFirst([...this.hosts.slice(next), ...this.hosts.slice(0, next)], TIMEOUT_MILLIS).catch(() => null);
+  async #openNext() {
+    const next = this.#host + 1, timeout = OPEN_MILLIS[Math.min(this.#failedOpens, OPEN_MILLIS.length - 1)], start = performance.now();
+    const connection = await openFirst([...this.hosts.slice(next), ...this.hosts.slice(0, next)], timeout).catch(() => null);
+    if (connection) this.#failedOpens = 0;
+    else if (performance.now() - start >= timeout / 2) this.#failedOpens++;
+    return connection;
   }
 
   /** @param {{socket: WebSocket, host: string}} connection */
@@ -87,7 +96,7 @@ export class Client extends EventTarget {
     this.#host = this.hosts.indexOf(host);
     const stream = new Stream(socket, (element) => this.#receive(element), () => this.#reconnect(stream));
     try {
-      await stream.logIn(this.user, this.password);
+      await authenticate(stream, this);
       const resumed = this.#resumptionId ? await stream.exchange(xml('resume', MANAGEMENT, {previd: this.#resumptionId, h: this.#received})) : null;
       if (this.#closed) throw new Error('the client was closed');
       this.#stream = stream;
@@ -137,7 +146,7 @@ export class Client extends EventTarget {
       }
       // Try each server once immediately, then back off.
       const round = Math.floor((attempts + 1) / this.hosts.length);
-      await new Promise((resolve) => setTimeout(resolve, Math.min(round, 5) * 1000 * (0.5 + Math.random())));
+      await new Promise((resolve) => setTimeout(resolve, Math.min(round ** 2 / 4, 5) * 1000 * (0.5 + Math.random())));
     }
     if (!this.#closed) this.#emit('ended');
   }
@@ -151,9 +160,21 @@ export class Client extends EventTarget {
       if (sinceRequest > TIMEOUT_MILLIS) stream.drop();
       else if (sinceRequest > SUSPECT_MILLIS && now > this.#replaceAt) this.#replaceIfSilent(stream);
     } else if (now - stream.lastReceivedAt > IDLE_MILLIS || (this.#sent.length && sinceRequest > ACKNOWLEDGE_MILLIS)) {
-      this.#requestedAt = now;
-      stream.send(xml('r', MANAGEMENT));
+      this.check();
     }
+  }
+
+  /** Tests the connection now. Stalled media is the earliest sign that the network or the server has changed. */
+  check() {
+    const stream = this.#stream;
+    if (!stream || !this.#resumptionId || this.#requestedAt > stream.lastReceivedAt) return;
+    this.#requestedAt = performance.now();
+    stream.send(xml('r', MANAGEMENT));
+  }
+
+  /** Whether the server has left a request unanswered for so long that the client is looking for another connection. */
+  get isSilent() {
+    return !this.#stream || (this.#requestedAt > this.#stream.lastReceivedAt && performance.now() - this.#requestedAt > 2 * SUSPECT_MILLIS);
   }
 
   /**
@@ -164,7 +185,7 @@ export class Client extends EventTarget {
     const {lastReceivedAt} = stream;
     this.#replaceAt = Infinity;
     const replacement = await this.#openNext();
-    this.#replaceAt = performance.now() + SUSPECT_MILLIS;
+    this.#replaceAt = replacement ? performance.now() + SUSPECT_MILLIS : 0;
     if (replacement && stream === this.#stream && stream.lastReceivedAt === lastReceivedAt) {
       this.#reconnect(stream, replacement);
       stream.drop();
@@ -215,6 +236,16 @@ export class Client extends EventTarget {
     this.send(condition
       ? xml('iq', CLIENT, {type: 'error', id, to}, xml('error', CLIENT, {type: 'cancel'}, xml(condition, STANZAS)))
       : xml('iq', CLIENT, {type: 'result', id, to}));
+  }
+
+  /** Asks a server to invalidate the login token. If none can be reached, the token expires. */
+  async revokeToken() {
+    const {user, token} = this;
+    const connection = token?.secret ? await this.#openNext() : null;
+    if (!connection) return;
+    const stream = new Stream(connection.socket, () => undefined, () => undefined);
+    await authenticate(stream, {user, password: '', token}, true).catch(() => undefined);
+    stream.close();
   }
 
   close() {

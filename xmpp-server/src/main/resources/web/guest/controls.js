@@ -1,11 +1,12 @@
 // The camera, microphone and screen controls, used before and during a call.
-import {el, fill, svg} from '../shared/dom.js';
+import {playTestSound} from './speakers.js';
+import {el, fill, fillIfChanged, svg} from '../shared/dom.js';
 import {toast} from '../shared/components.js';
 import {t} from '../shared/i18n.js';
 
 /**
- * @typedef {import('./devices.js').Devices} Devices
- * @typedef {import('./devices.js').Kind} Kind
+ * @typedef {import('./local-media.js').LocalMedia} LocalMedia
+ * @typedef {import('./local-media.js').Kind} Kind
  */
 
 const ICONS = /** @type {Record<string, string>} */ ({
@@ -21,6 +22,11 @@ const ICONS = /** @type {Record<string, string>} */ ({
   lock: 'M5.5 10.5h13V20h-13zM8.5 10.5V7.5a3.5 3.5 0 0 1 7 0v3',
   send: 'M12 19V5M6 11l6-6 6 6',
   close: 'M6 6l12 12M18 6 6 18',
+  hand: 'M8 13V5.5a1.5 1.5 0 0 1 3 0V11m0-1V4a1.5 1.5 0 0 1 3 0v7m0-1V5.5a1.5 1.5 0 0 1 3 0V12m0-3.5a1.5 1.5 0 0 1 3 0V14a7 7 0 0 1-12.8 4L4 13.3a1.5 1.5 0 0 1 2.4-1.8L8 13.5',
+  invite: 'M13 8a3.5 3.5 0 1 1-7 0 3.5 3.5 0 0 1 7 0M3 20a6.5 6.5 0 0 1 13 0M19 8v6M16 11h6',
+  pin: 'M9 3.5h6M10 3.5V9l-3.5 5h11L14 9V3.5M12 14v7',
+  'full-screen': 'M4 9V4h5M15 4h5v5M20 15v5h-5M9 20H4v-5',
+  weak: 'M5 20v-4M10 20v-7M17 5v9M17 19v.5',
   leave: 'M10 4H5.5A1.5 1.5 0 0 0 4 5.5v13A1.5 1.5 0 0 0 5.5 20H10M14.5 8l4.5 4-4.5 4M9 12h10'});
 
 /** @param {string} name */
@@ -42,74 +48,104 @@ export const button = (sign, words, press) =>
   el('button', {class: `switch ${sign}`, type: 'button', onclick: press}, icon(sign), el('span', {class: 'cut'}, words));
 
 /**
- * @param {Devices} own
+ * Returns why a device cannot be used and what the user can do, or nothing if it has no problem.
+ * @param {LocalMedia} own
+ * @param {Kind} kind
+ */
+export const problemOf = ({problems}, kind) => (problems[kind]
+  ? {title: t(`join.${kind}.${problems[kind]}`), help: t(`join.device.${problems[kind]}`, {button: t(kind === 'audio' ? 'join.microphone' : 'join.camera')})} : null);
+
+/**
+ * @param {LocalMedia} own
  * @param {Kind} kind
  * @param {AbortSignal} signal removes the listener
  */
 export function deviceButton(own, kind, signal) {
-  const control = button(kind, '', async () => {
-    if (!await own.toggle(kind)) toast(t(kind === 'audio' ? 'join.no-microphone' : 'join.no-camera.why'));
-  });
+  const control = button(kind, '', () => own.toggle(kind));
   const show = () => {
     control.setAttribute('aria-pressed', String(own.isOn(kind)));
-    fill(control, icon(own.isOn(kind) ? kind : `${kind}-off`), el('span', {class: 'cut'}, t(kind === 'audio' ? 'join.microphone' : 'join.camera')));
+    fillIfChanged(control, own.isOn(kind), () =>
+      [icon(own.isOn(kind) ? kind : `${kind}-off`), el('span', {class: 'cut'}, t(kind === 'audio' ? 'join.microphone' : 'join.camera'))]);
   };
-  own.addEventListener(kind, show, {signal});
+  own.addEventListener('change', show, {signal});
   show();
   return control;
 }
 
 /**
  * Creates the screen sharing button, or returns null if the browser cannot share, as on phones.
- * @param {Devices} own
+ * @param {LocalMedia} own
  * @param {AbortSignal} signal
  */
 export function screenButton(own, signal) {
   if (!navigator.mediaDevices?.getDisplayMedia) return null;
-  const control = button('screen', t('join.screen'), () => own.share());
-  const show = () => control.setAttribute('aria-pressed', String(own.shows === 'screen'));
-  own.addEventListener('video', show, {signal});
+  const control = button('screen', t('join.screen'), () => own.toggleSharing());
+  const show = () => control.setAttribute('aria-pressed', String(own.isSharing));
+  own.addEventListener('change', show, {signal});
   show();
   return control;
 }
 
 /**
- * Creates the camera, microphone and speaker selectors, omitting those with only one option.
- * @param {Devices} own
+ * Creates the microphone, camera and speaker selectors, omitting those with only one option, and the test of the speaker.
+ * @param {LocalMedia} own
  * @param {AbortSignal} signal
  */
 export function deviceSelectors(own, signal) {
-  const control = el('div', {class: 'choices'});
+  const selectors = el('div', {class: 'choices'});
   const show = async () => {
-    const {audio, video, speaker} = await own.list();
-    /**
-     * @param {string} name
-     * @param {string} words
-     * @param {{id: string, label: string}[]} all
-     * @param {string} chosen
-     * @param {(id: string) => unknown} choose
-     */
-    const one = (name, words, all, chosen, choose) => (all.length < 2 ? null : el('div', {class: 'field'}, el('label', {for: name}, words),
-      el('select', {id: name, onchange: (/** @type {Event} */ {target}) => choose(/** @type {HTMLSelectElement} */ (target).value)},
-        ...all.map(({id, label}) => el('option', {value: id, selected: id === chosen}, label)))));
-    fill(control, one('microphones', t('join.microphone'), audio, own.chosen('audio'), (id) => own.choose('audio', id)),
-      one('cameras', t('join.camera'), video, own.chosen('video'), (id) => own.choose('video', id)),
-      one('speakers', t('join.speaker'), speaker, own.speaker, (id) => own.selectSpeaker(id)));
+    // Browsers reveal the devices only after a permission is granted.
+    const all = (await navigator.mediaDevices?.enumerateDevices() ?? []).filter(({deviceId}) => deviceId);
+    /** @type {[id: string, label: string, kind: string, chosen: string, choose: (device: string) => void][]} */
+    const fields = [
+      ['microphones', t('join.microphone'), 'audioinput', own.deviceOf('audio'), (device) => own.choose('audio', device)],
+      ['cameras', t('join.camera'), 'videoinput', own.deviceOf('video'), (device) => own.choose('video', device)],
+      ['speakers', t('join.speaker'), 'setSinkId' in HTMLMediaElement.prototype ? 'audiooutput' : '', own.intent.speaker, (device) => own.chooseSpeaker(device)]];
+    fillIfChanged(selectors, [all, fields], () => fields.map(([id, words, kind, chosen, choose]) => {
+      const devices = all.filter((device) => device.kind === kind);
+      return devices.length > 1 && el('div', {class: 'field'}, el('label', {for: id}, words),
+        el('select', {id, onchange: (/** @type {Event} */ {target}) => choose(/** @type {HTMLSelectElement} */ (target).value)},
+          ...devices.map(({deviceId, label}) => el('option', {value: deviceId, selected: deviceId === chosen}, label))));
+    }));
   };
-  for (const kind of ['audio', 'video']) own.addEventListener(kind, show, {signal});
-  navigator.mediaDevices?.addEventListener('devicechange', show, {signal});
+  own.addEventListener('change', show, {signal});
   show();
-  return control;
+  const test = el('button', {class: 'button little', type: 'button', onclick: async () => {
+    if (test.ariaDisabled) return;
+    test.ariaDisabled = 'true';
+    fill(test, t('join.speaker.playing'));
+    await playTestSound(own.intent.speaker).catch(() => toast(t('join.speaker.failed')));
+    test.ariaDisabled = null;
+    fill(test, t('join.speaker.test'));
+  }}, t('join.speaker.test'));
+  return el('div', {class: 'devices'}, selectors, test);
+}
+
+/** A video element that shows one track. It never plays sound; see speakers.js. */
+export class Picture {
+  element = Object.assign(el('video', {autoplay: true, playsinline: true, 'aria-hidden': 'true'}), {muted: true});
+  /** @type {MediaStreamTrack | null} */
+  #track = null;
+
+  /** @param {MediaStreamTrack | null} track */
+  show(track) {
+    if (track === this.#track) return;
+    this.#track = track;
+    this.element.srcObject = track && new MediaStream([track]);
+  }
 }
 
 /**
- * Creates a video element that plays a stream.
- * @param {MediaStream} stream
- * @param {boolean} silent
+ * Shows a modal dialog, and removes it when it closes.
+ * @param {string} title
+ * @param {...import('../shared/dom.js').Part} parts
  */
-export function videoElement(stream, silent) {
-  const video = el('video', {autoplay: true, playsinline: true});
-  video.muted = silent;
-  video.srcObject = stream;
-  return video;
+export function showDialog(title, ...parts) {
+  const dialog = el('dialog', {class: 'dialog', 'aria-labelledby': 'dialog-title'},
+    el('form', {method: 'dialog'}, el('h2', {id: 'dialog-title'}, title), ...parts));
+  dialog.addEventListener('close', () => dialog.remove());
+  // The dialog belongs to the view, and ends with it.
+  document.querySelector('main')?.append(dialog);
+  dialog.showModal();
+  return dialog;
 }

@@ -1,4 +1,4 @@
-// Converts between SDP and Jingle (XEP-0166, 0167, 0176, 0293, 0294, 0320, 0338).
+// Converts between SDP and Jingle (XEP-0166, 0167, 0176, 0293, 0294, 0320, 0338, 0339).
 import {xml} from './xmpp.js';
 
 export const JINGLE = 'urn:xmpp:jingle:1';
@@ -8,6 +8,7 @@ const EXTENSIONS = 'urn:xmpp:jingle:apps:rtp:rtp-hdrext:0';
 const ICE = 'urn:xmpp:jingle:transports:ice-udp:1';
 const DTLS = 'urn:xmpp:jingle:apps:dtls:0';
 const GROUP = 'urn:xmpp:jingle:apps:grouping:0';
+const SYNCHRONIZATION_SOURCES = 'urn:xmpp:jingle:apps:rtp:ssma:0';
 const SENDERS = {sendrecv: 'both', sendonly: 'initiator', recvonly: 'responder', inactive: 'none'};
 /** Received values are copied into SDP tokens and lines, so they must not contain separators. */
 const SDP_TOKEN = /^[\x21-\x7e]+$/;
@@ -69,6 +70,15 @@ function content(section, head, initiates) {
     const [id, uri] = line.split(' ');
     description.append(xml('rtp-hdrext', EXTENSIONS, {id: id.split('/')[0], uri}));
   }
+  // The sections share payload types, so a receiver tells their streams apart by these identifiers.
+  for (const line of attributeValues(section, 'ssrc')) {
+    const [, ssrc, value] = /^(\d+) cname:(\S+)$/.exec(line) ?? [];
+    if (ssrc) description.append(xml('source', SYNCHRONIZATION_SOURCES, {ssrc}, xml('parameter', SYNCHRONIZATION_SOURCES, {name: 'cname', value})));
+  }
+  for (const line of attributeValues(section, 'ssrc-group')) {
+    const [semantics, ...members] = line.split(' ');
+    description.append(xml('ssrc-group', SYNCHRONIZATION_SOURCES, {semantics}, ...members.map((ssrc) => xml('source', SYNCHRONIZATION_SOURCES, {ssrc}))));
+  }
   description.append(xml('rtcp-mux', RTP));
   const direction = /** @type {(keyof typeof SENDERS)[]} */ (Object.keys(SENDERS)).find((each) => section.includes(`\r\na=${each}`)) ?? 'sendrecv';
   const own = initiates ? SENDERS[direction] : {initiator: 'responder', responder: 'initiator', both: 'both', none: 'none'}[SENDERS[direction]];
@@ -128,6 +138,11 @@ function section(part, initiates) {
     for (const each of type.getElementsByTagNameNS(FEEDBACK, 'rtcp-fb')) lines.push(`a=rtcp-fb:${id} ${[tokenAttribute(each, 'type'), tokenAttribute(each, 'subtype')].filter(Boolean).join(' ')}`);
   }
   for (const each of description.getElementsByTagNameNS(EXTENSIONS, 'rtp-hdrext')) lines.push(`a=extmap:${tokenAttribute(each, 'id')} ${tokenAttribute(each, 'uri')}`);
+  for (const each of [...description.children].filter(({namespaceURI}) => namespaceURI === SYNCHRONIZATION_SOURCES)) {
+    const [parameter] = each.children;
+    if (each.localName === 'ssrc-group') lines.push(`a=ssrc-group:${tokenAttribute(each, 'semantics')} ${[...each.children].map((member) => tokenAttribute(member, 'ssrc')).join(' ')}`);
+    else if (parameter) lines.push(`a=ssrc:${tokenAttribute(each, 'ssrc')} cname:${tokenAttribute(parameter, 'value')}`);
+  }
   return lines;
 }
 
@@ -139,10 +154,17 @@ export function transports(sdp) {
   const [head, ...media] = sdp.split(/\r\n(?=m=)/);
   return media.map((section) => {
     const attribute = attributeLookup(section, head), element = transport(attribute);
-    element.append(...attributeValues(section, 'candidate').filter((line) => line.includes(' udp ')).map(candidateElement));
+    element.append(...attributeValues(section, 'candidate').filter((line) => / udp /i.test(line)).map(candidateElement));
     return xml('content', JINGLE, {creator: 'initiator', name: attribute('mid')}, element);
   });
 }
+
+/**
+ * Returns whether a Jingle element has other ICE credentials than the peer's SDP.
+ * @param {string} sdp
+ * @param {Element} jingle
+ */
+export const isIceRestart = (sdp, jingle) => attributeValues(sdp, 'ice-ufrag')[0] !== jingle.getElementsByTagNameNS(ICE, 'transport')[0].getAttribute('ufrag');
 
 /**
  * Applies the peer's new ICE parameters to its SDP. All contents share one transport (BUNDLE).

@@ -1,12 +1,14 @@
 // The form shown before a call: the call ID, the participant's name, the optional sign-in and a camera preview.
-import {deviceSelectors, deviceButton, videoElement} from './controls.js';
-import {el, fill} from '../shared/dom.js';
-import {brand} from '../shared/components.js';
+import {pageHeader} from './branding.js';
+import {deviceSelectors, deviceButton, Picture, problemOf} from './controls.js';
+import {meterMicrophone} from './level-meter.js';
+import {el, fill, fillIfChanged} from '../shared/dom.js';
 import {t} from '../shared/i18n.js';
 
 /**
  * @typedef {{id: string, secret: string, name: string, passcode: string, signIn: boolean, user: string, password: string}} JoinFormValues
- * @typedef {{callIds: boolean, signIn: boolean, domain: string, others: string[]}} JoinPolicy the response of /api/join/policy
+ * @typedef {{callIds: boolean, signIn: boolean, domain: string, others: string[], origin?: string, logo?: string, background?: string,
+ *     spaces?: string}} JoinPolicy the response of /api/join/policy
  */
 
 /** The characters that the call bridge refuses in a name. */
@@ -14,13 +16,14 @@ const NOT_IN_NAME = /[<>\p{Cc}\p{Cs}\u2028\u2029\u202a-\u202e\u2066-\u2069\ufffe
 
 /**
  * @param {HTMLElement} page
- * @param {import('./devices.js').Devices} own
+ * @param {import('./local-media.js').LocalMedia} own
  * @param {JoinPolicy} policy
  * @param {JoinFormValues} typed
+ * @param {string} meeting the name of the meeting, if a link has revealed it
  * @param {(typed: JoinFormValues) => void} go
  */
-export function showJoinForm(page, own, policy, typed, go) {
-  document.title = `${t('join')} · Trestle`;
+export function showJoinForm(page, own, policy, typed, meeting, go) {
+  document.title = `${meeting || t('join')} · Trestle`;
   const end = new AbortController(), {signal} = end;
   const id = el('input', {id: 'id', class: 'id', required: true, autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false',
     value: typed.id, 'aria-describedby': 'id-hint'});
@@ -63,34 +66,45 @@ export function showJoinForm(page, own, policy, typed, go) {
   };
   showFields();
 
-  const mirror = el('div', {class: 'mirror own'}), level = el('meter', {min: 0, max: 1, value: 0, 'aria-label': t('join.level')});
-  const levelMeter = el('div', {class: 'level'});
-  const seen = videoElement(own.picture, true);
-  const noCameraNotice = el('div', {class: 'say'}, el('h2', {}, t('join.no-camera')), el('p', {}, t('join.no-camera.why')));
-  mirror.append(seen, noCameraNotice, el('div', {class: 'switches'}, deviceButton(own, 'audio', signal), deviceButton(own, 'video', signal)));
-  const show = () => {
-    seen.hidden = !own.isOn('video');
-    noCameraNotice.hidden = own.isStarting || own.isOn('video');
-    if (own.track('audio')) fill(levelMeter, el('span', {}, t('join.level')), level);
-    else fill(levelMeter, own.isStarting ? '' : t('join.no-microphone'));
-  };
-  for (const kind of ['audio', 'video']) own.addEventListener(kind, show, {signal});
-  const stop = own.listen((loud) => { level.value = loud; });
-  show();
-
-  fill(page,
-    el('header', {class: 'top'}, brand('/join')),
+  fill(page, pageHeader(policy),
     el('main', {class: 'before'},
-      el('h1', {}, t('join')),
-      el('section', {class: 'look', 'aria-label': t('join.preview')}, mirror, levelMeter),
+      el('div', {class: 'title'}, meeting && el('p', {class: 'soft'}, t('join')), el('h1', {}, meeting ? el('bdi', {}, meeting) : t('join'))),
+      preview(own, signal),
       el('form', {class: 'form', onsubmit: (/** @type {SubmitEvent} */ event) => {
         event.preventDefault();
         end.abort();
-        stop();
         go({id: id.value.trim(), secret: byLink ? typed.secret : '', name: name.value.trim(), passcode: passcode.value.trim(), signIn,
           user: user.value.trim(), password: password.value});
       }},
       needsLink, idField, nameField, passcodeField, account, submit, policy.signIn && switchMode, el('p', {class: 'small soft'}, t('join.quiet'))),
       deviceSelectors(own, signal)));
-  (typed.id ? name : id).focus();
+  (signIn && typed.user && typed.name ? password : typed.id ? name : id).focus();
+}
+
+/**
+ * Shows the camera and the level of the microphone, or why one of them is unavailable.
+ * @param {import('./local-media.js').LocalMedia} own
+ * @param {AbortSignal} signal
+ */
+function preview(own, signal) {
+  const picture = new Picture(), cameraState = el('div', {class: 'say', role: 'status'}), microphoneState = el('div', {role: 'status'});
+  const level = el('meter', {min: 0, max: 1, value: 0, 'aria-label': t('join.level')});
+  const levelMeter = el('div', {class: 'level'}, el('span', {}, t('join.level')), level);
+  const show = () => {
+    const camera = own.track('camera'), microphone = problemOf(own, 'audio');
+    const state = camera ? null : problemOf(own, 'video')
+      ?? (own.isOn('video') ? {title: t('join.video.starting'), help: t('join.video.starting.why')} : {title: t('join.video.off'), help: ''});
+    picture.show(camera);
+    picture.element.hidden = !camera;
+    levelMeter.hidden = !own.track('microphone');
+    fillIfChanged(cameraState, state, () => [state && el('h2', {}, state.title), state?.help && el('p', {}, state.help)]);
+    fillIfChanged(microphoneState, microphone, () =>
+      [microphone && el('div', {class: 'notice care'}, el('h2', {}, microphone.title), el('p', {}, microphone.help))]);
+  };
+  own.addEventListener('change', show, {signal});
+  meterMicrophone(own, signal, (loud) => { level.value = loud; });
+  show();
+  return el('section', {class: 'look', 'aria-label': t('join.preview')},
+    el('div', {class: 'mirror own'}, picture.element, cameraState, el('div', {class: 'switches'}, deviceButton(own, 'audio', signal), deviceButton(own, 'video', signal))),
+    levelMeter, microphoneState);
 }

@@ -1,8 +1,10 @@
 // The guest page at /join or /join/<call ID>. "?secret=" makes it a join link, and "?relay" forces all media through the relays.
+import {pageHeader, showBackground} from './branding.js';
 import {showJoinForm} from './join-form.js';
-import {Devices} from './devices.js';
+import {LocalMedia} from './local-media.js';
+import {loadIntent, prefer, preferences, saveIntent, stay} from './storage.js';
 import {afterPaint, byId, el, fill} from '../shared/dom.js';
-import {brand, copy} from '../shared/components.js';
+import {copy} from '../shared/components.js';
 import {hasText, t, loadTexts} from '../shared/i18n.js';
 
 /**
@@ -18,12 +20,15 @@ const transportPolicy = query.has('relay') ? 'relay' : 'all';
 const REPORTED_CAUSES = ['network', 'relay', 'login', 'bridge', 'media'];
 /** The causes that another network might avoid. */
 const NETWORK_CAUSES = ['network', 'login', 'media'];
+/** The causes that are somebody's decision, so that no help is needed. */
+const ENDINGS = ['removed', 'refused', 'revoked', 'replaced', 'ended'];
 /** The causes that are corrected in the form, or after which a retry would be wrong. */
-const NO_RETRY = ['call', 'link', 'sign-in', 'name', 'removed', 'ended'];
+const NO_RETRY = ['call', 'link', 'sign-in', 'name', ...ENDINGS];
 
-const own = new Devices();
+const own = new LocalMedia(loadIntent());
 /** @type {JoinFormValues} */
-let formValues = {id: callIdOf(location.pathname), secret: query.get('secret') ?? '', name: '', passcode: '', signIn: false, user: '', password: ''};
+let formValues = {id: callIdOf(location.pathname), secret: query.get('secret') ?? '', name: preferences.get().name ?? '', passcode: '',
+  signIn: query.has('user'), user: query.get('user') ?? '', password: ''};
 /** @type {import('./call.js').Call | null} */
 let call = null;
 
@@ -45,16 +50,49 @@ async function loadPolicy() {
   return answer?.success ? answer : {callIds: true, signIn: false, domain: '', others: []};
 }
 
-function showForm() {
-  showJoinForm(page, own, policy, formValues, (values) => {
-    formValues = values;
-    join();
-  });
+/**
+ * Returns the name of the meeting that the link leads to: null if the link is not valid, and an empty string if that is unknown.
+ * @returns {Promise<string | null>}
+ */
+async function lookUpMeeting() {
+  const {id, secret} = formValues;
+  if (!id || !secret) return '';
+  const answer = await fetch('/api/join/lookup', {method: 'POST', headers: {'content-type': 'application/json'}, body: JSON.stringify({call: id, secret})})
+    .then((response) => response.json()).catch(() => null);
+  return answer?.cause === 'call' ? null : answer?.name ?? '';
 }
 
-async function join() {
+function showForm() {
+  showJoinForm(page, own, policy, formValues, (formValues.secret && meeting) || '', (values) => {
+    formValues = values;
+    prefer({name: values.name});
+    join();
+  });
+  // The guest can read the page while the browser asks for permission.
+  afterPaint(() => page.querySelector('.before') && own.setPhase('preview'));
+}
+
+/** Returns the login token of this browser, which is empty until the server issues it. */
+function loginToken(secret = '') {
+  const agent = preferences.get().agent ?? crypto.randomUUID();
+  prefer({agent});
+  return {agent, secret};
+}
+
+/**
+ * Stores what a reloaded page needs to return to the call.
+ * @param {import('./call.js').Call} current
+ */
+function saveStay({client, name, receipt, hand}) {
+  const token = client.token?.secret ?? '', password = client.token ? '' : client.password;
+  if (receipt) stay.set({path: location.pathname, name, user: client.user, password, token, others: client.hosts.slice(1), receipt, hand});
+}
+
+/** @param {import('./storage.js').Stay} [earlier] the stay that a reload has interrupted */
+async function join(earlier) {
+  own.setPhase('call');
   fill(page, el('main', {class: 'call'}, el('span', {}), el('div', {class: 'middle', role: 'status'},
-    el('h2', {}, t('join.connecting')), el('p', {}, t('join.connecting.why')))));
+    el('h1', {}, t('join.connecting')), el('p', {}, t('join.connecting.why')))));
   const modules = await loadCallModules().catch(() => null);
   if (!modules) return showFailure('service', '');
   const [{admitGuest, admitUser, JoinError, post}, {Call}, {CallView}] = modules;
@@ -66,31 +104,39 @@ async function join() {
   let view = null;
   const leave = () => {
     view?.close();
-    call?.leave();
+    call?.leave(true);
+    call?.client.revokeToken();
     call = null;
+    stay.set(null);
   };
   /** @param {unknown} failure */
   const stop = (failure) => {
     if (!(failure instanceof JoinError)) console.error(failure);
     const {reason, code} = failure instanceof JoinError ? failure : new JoinError('service');
+    const hadEntered = Boolean(view);
     leave();
+    // The earlier admission has ended, and the form leads to a new one.
+    if (earlier && !hadEntered && reason !== 'removed') return showForm();
     if (caseNumber && REPORTED_CAUSES.includes(reason)) post('/api/join/trouble', {case: caseNumber, cause: reason, ...(code ? {code: String(code)} : {})});
-    const badLink = reason === 'call' && secret;
-    if (badLink) formValues.secret = ''; // The form then asks for the call ID and the passcode.
-    showFailure(badLink ? 'link' : reason, ['removed', 'ended'].includes(reason) ? '' : caseNumber);
+    showFailure(reason === 'call' && secret ? 'link' : reason, ENDINGS.includes(reason) ? '' : caseNumber);
+  };
+  const admit = () => {
+    if (earlier) return admitUser({ticket: earlier.receipt}, {...earlier, token: earlier.password ? undefined : loginToken(earlier.token)});
+    if (!formValues.signIn) return admitGuest(credentials, (number) => { caseNumber = number; });
+    return admitUser(credentials, {user: user.includes('@') ? user : `${user}@${policy.domain}`, password, others: policy.others, token: loginToken()});
   };
   try {
-    const {client, admission} = formValues.signIn
-      ? await admitUser(credentials, {user: user.includes('@') ? user : `${user}@${policy.domain}`, password, others: policy.others})
-      : await admitGuest(credentials, (number) => { caseNumber = number; });
-    const newCall = new Call(client, admission, {name, own, policy: transportPolicy});
+    const {client, admission} = await admit();
+    const newCall = new Call(client, admission, {name, own, hand: earlier?.hand ?? false, policy: transportPolicy});
     call = newCall;
     newCall.addEventListener('ended', (event) => stop(/** @type {CustomEvent} */ (event).detail));
     await newCall.enter();
     if (call !== newCall) return;
-    const invitation = `${location.origin}/join/${encodeURIComponent(id)}${secret ? `?secret=${encodeURIComponent(secret)}` : ''}`;
-    view = new CallView(page, newCall, {invitation, leave: () => {
+    saveStay(newCall);
+    const link = `${policy.origin ?? location.origin}/join/${encodeURIComponent(id)}${secret ? `?secret=${encodeURIComponent(secret)}` : ''}`;
+    view = new CallView(page, newCall, {link, leave: () => {
       leave();
+      own.setPhase('preview');
       showForm();
     }});
   } catch (failure) {
@@ -104,11 +150,13 @@ async function join() {
  */
 function showFailure(cause, number) {
   const reason = hasText(`join.not.${cause}`) ? cause : 'service', retry = !NO_RETRY.includes(reason);
+  own.setPhase('idle');
+  if (reason === 'link' || reason === 'revoked') formValues.secret = ''; // The form then asks for the call ID and the passcode.
   const title = el('h1', {tabindex: '-1'}, t(`join.not.${reason}`));
   const checkLink = NETWORK_CAUSES.includes(reason) && relayCheckLink();
-  fill(page, el('header', {class: 'top'}, brand('/join')), el('main', {class: 'failed'},
+  fill(page, pageHeader(policy), el('main', {class: 'failed'},
     el('div', {role: 'alert'}, title, el('p', {class: 'lead'}, t(`join.not.${reason}.why`))),
-    el('div', {class: 'actions'}, retry && el('button', {class: 'button main', type: 'button', onclick: join}, t('join.again')),
+    el('div', {class: 'actions'}, retry && el('button', {class: 'button main', type: 'button', onclick: () => join()}, t('join.again')),
       el('button', {class: retry ? 'button' : 'button main', type: 'button', onclick: showForm}, t('join.back')),
       checkLink),
     number && el('div', {class: 'case'}, el('span', {}, t('join.case'), ' ', el('b', {class: 'mono'}, el('bdi', {}, number))),
@@ -126,13 +174,30 @@ function relayCheckLink() {
   return link;
 }
 
+own.addEventListener('change', () => saveIntent(own, Boolean(call)));
 // Leave explicitly, so that the other participants notice immediately.
-addEventListener('pagehide', () => call?.leave());
-addEventListener('pageshow', (event) => event.persisted && location.reload());
-
-const [policy] = await Promise.all([loadPolicy(), loadTexts('/guest')]);
-showForm();
-afterPaint(() => {
-  own.start(); // The guest can read the page while the browser asks for permission.
-  loadCallModules();
+addEventListener('pagehide', () => {
+  if (call) saveStay(call);
+  call?.leave(false);
+  own.setPhase('idle');
 });
+// A page that the browser restores from its cache starts again with the form, and never returns to its call by itself.
+addEventListener('pageshow', ({persisted}) => {
+  if (!persisted) return;
+  stay.set(null);
+  location.reload();
+});
+
+const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType('navigation'));
+const interrupted = navigation?.type === 'reload' && stay.get()?.path === location.pathname ? stay.get() : null;
+const [policy, meeting] = await Promise.all([loadPolicy(), lookUpMeeting(), loadTexts('/guest')]);
+showBackground(policy);
+if (interrupted) {
+  Object.assign(formValues, {name: interrupted.name}, !interrupted.password && {signIn: true, user: interrupted.user});
+  join(interrupted);
+} else {
+  stay.set(null);
+  if (meeting === null && !formValues.signIn) showFailure('link', '');
+  else showForm();
+  afterPaint(loadCallModules);
+}

@@ -2,10 +2,8 @@
 import {JINGLE} from './jingle.js';
 import {Peer} from './peer.js';
 
-/** The interval between checks for stalled media. */
-const WATCH_MILLIS = 100;
 /** The delays before a failed session is retried. The responder waits longer than the initiator. */
-const INITIATOR_RETRY_MILLIS = 1_000, RESPONDER_RETRY_MILLIS = 8_000;
+const INITIATOR_RETRY_MILLIS = 500, RESPONDER_RETRY_MILLIS = 3_000;
 
 /**
  * Implements `CallMedia`. A failure between two participants is retried for that pair only, because a rejoin would interrupt
@@ -15,12 +13,10 @@ export class MeshMedia {
   /** The sessions by JID, each with the stay of the participant that it belongs to. @type {Map<string, {peer: Peer, stay: string}>} */
   #sessions = new Map();
   #context;
-  #timer;
 
   /** @param {import('./media-modes.js').MediaContext} context */
   constructor(context) {
     this.#context = context;
-    this.#timer = setInterval(() => { for (const {peer} of this.#sessions.values()) peer.watch(); }, WATCH_MILLIS);
     this.resumed(); // The newcomer initiates the sessions.
   }
 
@@ -39,19 +35,17 @@ export class MeshMedia {
   participantLeft(jid) {
     this.remote(jid)?.close();
     this.#sessions.delete(jid);
-    this.#divideUplink();
+    this.tracksChanged();
   }
 
-  /** @param {string} kind */
-  trackChanged(kind) {
-    for (const {peer} of this.#sessions.values()) peer.replace(kind);
-    this.#divideUplink();
+  tracksChanged() {
+    for (const {peer} of this.#sessions.values()) peer.update(this.#sessions.size);
   }
 
   /** Starts a session with each participant who has no live or pending one. */
   resumed() {
     for (const [jid, {here}] of this.#context.people) {
-      if (here && ['failed', 'closed'].includes(this.remote(jid)?.state ?? 'closed')) this.#open(jid, crypto.randomUUID(), true).call();
+      if (here && (this.remote(jid)?.hasEnded ?? true)) this.#open(jid, crypto.randomUUID(), true).call();
     }
   }
 
@@ -64,7 +58,7 @@ export class MeshMedia {
     let peer = this.remote(from);
     if (action === 'session-initiate' && peer?.sid !== sid) {
       // Both sides initiated at once (XEP-0166 7.2.16); the lower JID wins.
-      if (peer?.initiates && ['new', 'connecting'].includes(peer.state) && ownJid < from) {
+      if (peer?.initiates && peer.state === 'connecting' && !peer.hasEnded && ownJid < from) {
         client.answer(iq, 'conflict');
         return true;
       }
@@ -73,8 +67,11 @@ export class MeshMedia {
       client.answer(iq); // A node has delivered the request again after a failover.
       return true;
     }
-    client.answer(iq, peer?.sid === sid ? undefined : 'item-not-found');
-    if (peer?.sid !== sid) return true;
+    if (peer?.sid !== sid || peer.hasEnded) {
+      client.answer(iq, 'item-not-found');
+      return true;
+    }
+    client.answer(iq);
     if (action === 'session-terminate') {
       peer.close();
       this.#retry(from, peer, RESPONDER_RETRY_MILLIS); // The call usually reports a departure at about the same time.
@@ -85,12 +82,7 @@ export class MeshMedia {
     return true;
   }
 
-  handleNotice() {
-    // The bridge has nothing to say about media that it does not carry.
-  }
-
   close() {
-    clearInterval(this.#timer);
     for (const {peer} of this.#sessions.values()) peer.terminate();
     this.#sessions.clear();
   }
@@ -102,15 +94,17 @@ export class MeshMedia {
    * @param {boolean} initiates
    */
   #open(jid, sid, initiates) {
-    const {client, network, refresh, own, people, changed} = this.#context;
+    const {people, changed, failed} = this.#context;
     this.remote(jid)?.close();
-    const peer = new Peer({client, network, refresh, track: (kind) => own.track(kind)}, jid, sid, initiates);
+    const peer = new Peer(this.#context, jid, sid, initiates);
     this.#sessions.set(jid, {peer, stay: people.get(jid)?.session ?? ''});
     peer.addEventListener('change', () => {
-      if (this.remote(jid) !== peer) return;
-      if (peer.state === 'connected') this.#divideUplink();
-      if (peer.state === 'failed') this.#retry(jid, peer, initiates ? INITIATOR_RETRY_MILLIS : RESPONDER_RETRY_MILLIS);
+      if (peer.state === 'connected') this.tracksChanged();
       changed();
+    });
+    peer.addEventListener('failed', () => {
+      this.#retry(jid, peer, initiates ? INITIATOR_RETRY_MILLIS : RESPONDER_RETRY_MILLIS);
+      failed();
     });
     return peer;
   }
@@ -123,15 +117,7 @@ export class MeshMedia {
    */
   #retry(jid, peer, millis) {
     setTimeout(() => {
-      // ICE fails briefly when a relay refuses the first candidates, and recovers when others arrive.
-      if (!['failed', 'closed'].includes(peer.state)) return;
       if (this.remote(jid) === peer && this.#context.people.get(jid)?.here) this.#open(jid, crypto.randomUUID(), true).call();
     }, millis);
-  }
-
-  /** Scales video down as the call grows, except for a shared screen, which must stay legible. */
-  #divideUplink() {
-    const count = this.#sessions.size;
-    for (const {peer} of this.#sessions.values()) peer.limit(count, this.#context.own.shows !== 'screen' && count > 2 ? 2 : 1);
   }
 }

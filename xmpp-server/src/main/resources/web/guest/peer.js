@@ -1,38 +1,45 @@
 // The media connection to one other participant: a Jingle session (XEP-0166) between their JIDs in the call.
-import {candidate, candidates, JINGLE, applyIceRestart, toJingle, toSdp, transports} from './jingle.js';
+import {ConnectionMonitor, totalOf} from './connection-monitor.js';
+import {candidate, candidates, JINGLE, applyIceRestart, isIceRestart, toJingle, toSdp, transports} from './jingle.js';
+import {kindOf, SOURCES} from './local-media.js';
+import {QualityRating} from './quality.js';
+import {addSource, updateSenders} from './senders.js';
 import {xml} from './xmpp.js';
 
-const KINDS = ['audio', 'video'];
 /** The total outgoing video bitrate in bits per second, which most uplinks can carry. */
 const UPLINK_BITS_PER_SECOND = 3_000_000;
-/** Media that stalls for this many milliseconds triggers an ICE restart. Browsers take seconds to notice. */
+/** This much silence from a peer that was sending audio triggers an ICE restart. Browsers take seconds to notice. */
 const STALL_MILLIS = 500;
-/** The minimum time between ICE restarts, in milliseconds. */
-const RESTART_INTERVAL_MILLIS = 3_000;
+/** A peer whose audio has ended this long before the silence has no microphone, and may have nothing to send. */
+const NO_MICROPHONE_MILLIS = 3_000;
+/** The time that an ICE restart gets to succeed. It grows with each attempt, and after the last one the session has failed. */
+const RESTART_MILLIS = [1_500, 3_000, 6_000];
+/** The interval at which an unanswered ICE restart is sent again. */
+const RETRY_MILLIS = 750;
+/** A session that is not established within this time has failed. Browsers would wait much longer. */
+const CONNECT_LIMIT_MILLIS = 15_000;
 
-/**
- * @typedef {object} PeerContext the signaling and media dependencies
- * @property {import('./client.js').Client} client
- * @property {RTCConfiguration} network
- * @property {(kind: string) => MediaStreamTrack | null} track returns a local track
- * @property {() => Promise<void>} refresh fetches the available relays
- */
-
-/** Emits `change`. */
+/** Implements `RemoteMedia`. Emits `change`, and `failed` once when the session cannot continue. */
 export class Peer extends EventTarget {
-  stream = new MediaStream();
-  /** @type {RTCPeerConnectionState} */
-  state = 'new';
+  /** @type {import('./media-modes.js').RemoteMedia['tracks']} */
+  tracks = {};
+  /** @type {import('./quality.js').LinkState} */
+  state = 'connecting';
+  /** Whether the session has failed or was closed. */
+  hasEnded = false;
+  #monitor = new ConnectionMonitor();
+  #rating = new QualityRating();
   #queue = Promise.resolve();
   /** @type {RTCIceCandidateInit[]} */
   #earlyCandidates = [];
-  /** The timestamp of the last media packet, and when it was noticed. */
-  #lastPacket = {last: 0, seen: 0};
-  /** The time of the last ICE restart. */
-  #restartedAt = -Infinity;
+  #createdAt = performance.now();
+  /** The ICE restarts since media last arrived. */
+  #restarts = 0;
+  /** The earliest time of the next ICE restart. It is infinite while one is being signaled. */
+  #restartAt = 0;
 
   /**
-   * @param {PeerContext} context
+   * @param {import('./media-modes.js').MediaContext} context
    * @param {string} jid the participant's JID
    * @param {string} sid the session ID
    * @param {boolean} initiates whether this side is the initiator
@@ -44,23 +51,32 @@ export class Peer extends EventTarget {
     this.sid = sid;
     this.initiates = initiates;
     this.connection = new RTCPeerConnection({...context.network, bundlePolicy: 'max-bundle'});
-    this.connection.addEventListener('track', ({track}) => {
-      this.stream.addTrack(track);
+    this.connection.addEventListener('track', ({track, transceiver}) => {
+      const source = SOURCES[this.connection.getTransceivers().indexOf(transceiver)];
+      if (source && kindOf(source) === track.kind) this.tracks[source] = track;
       this.dispatchEvent(new Event('change'));
     });
     this.connection.addEventListener('icecandidate', ({candidate: found}) => {
       // Jingle ICE-UDP has no TCP candidates, and browsers would not answer them.
-      if (found?.candidate && found.protocol === 'udp') this.#enqueue(() => { this.#request('transport-info', candidate(found)).catch(() => undefined); });
+      if (found?.candidate && found.protocol !== 'tcp') this.#enqueue(() => { this.#request('transport-info', candidate(found)).catch(() => undefined); });
     });
-    this.connection.addEventListener('connectionstatechange', () => this.#setState(this.connection.connectionState));
+    this.connection.addEventListener('connectionstatechange', () => this.#watch());
+    this.#monitor.run(this.connection, {sampled: () => this.#watch(), measured: (measurement) => {
+      this.#rating.add(totalOf(measurement.inbound.values()), measurement.outboundLoss, measurement.rttMillis);
+      context.measured(measurement);
+    }});
+  }
+
+  get quality() {
+    return this.#rating.value;
   }
 
   /** Initiates the session. */
   call() {
-    for (const kind of KINDS) this.connection.addTransceiver(this.context.track(kind) ?? kind, {direction: 'sendrecv'});
+    for (const source of this.context.sources) addSource(this.connection, source, this.context.track(source), {direction: 'sendrecv'});
     this.#enqueue(async () => {
       await this.connection.setLocalDescription();
-      this.#request('session-initiate', ...this.#description()).catch((error) => this.#failed(error));
+      this.#request('session-initiate', ...this.#description()).catch((error) => this.#fail(error));
     });
   }
 
@@ -69,96 +85,105 @@ export class Peer extends EventTarget {
    * @param {Element} jingle
    */
   handle(jingle) {
+    const action = jingle.getAttribute('action');
+    // Only the initiator makes offers, because a browser's offer differs from its answer, and only the first offer is transmitted
+    // completely. The responder's `transport-replace` asks for an ICE restart.
+    if (action === 'transport-replace' && this.initiates) return this.#restartIce();
     this.#enqueue(async () => {
-      const action = jingle.getAttribute('action');
       if (action === 'session-initiate') {
         await this.connection.setRemoteDescription({type: 'offer', sdp: toSdp(jingle, true)});
-        for (const each of this.connection.getTransceivers()) {
-          each.direction = 'sendrecv';
-          await each.sender.replaceTrack(this.context.track(each.receiver.track.kind));
-        }
+        for (const each of this.connection.getTransceivers()) each.direction = 'sendrecv';
+        await updateSenders(this.connection, this.context);
         await this.connection.setLocalDescription();
-        this.#request('session-accept', ...this.#description()).catch((error) => this.#failed(error));
-      } else if (action === 'session-accept') {
+        this.#request('session-accept', ...this.#description()).catch((error) => this.#fail(error));
+      } else if (action === 'session-accept' && !this.connection.remoteDescription) {
         await this.connection.setRemoteDescription({type: 'answer', sdp: toSdp(jingle, false)});
       } else if (action === 'transport-replace') {
-        // Both sides restarted ICE at once; the initiator wins.
-        if (this.initiates && this.connection.signalingState !== 'stable') return;
-        this.#markRestart();
-        await this.#refresh();
-        await this.connection.setRemoteDescription({type: 'offer', sdp: this.#restartedSdp(jingle)});
-        await this.connection.setLocalDescription();
+        if (isIceRestart(this.connection.remoteDescription?.sdp ?? '', jingle)) {
+          await this.#refresh();
+          await this.connection.setRemoteDescription({type: 'offer', sdp: this.#restartedSdp(jingle)});
+          await this.connection.setLocalDescription();
+          this.#restarted();
+        }
         this.#request('transport-accept', ...this.#transports()).catch(() => undefined); // The peer retries.
       } else if (action === 'transport-accept' && this.connection.signalingState === 'have-local-offer') {
+        if (!isIceRestart(this.connection.remoteDescription?.sdp ?? '', jingle)) return; // This repeats the answer to the previous restart.
         await this.connection.setRemoteDescription({type: 'answer', sdp: this.#restartedSdp(jingle)});
+        this.#restarted();
       }
       this.#earlyCandidates.push(...candidates(jingle));
-      if (!this.connection.remoteDescription) return;
+      if (!this.connection.remoteDescription || this.connection.signalingState !== 'stable') return;
       // Ignore candidates that this browser does not support.
       for (const each of this.#earlyCandidates.splice(0)) await this.connection.addIceCandidate(each).catch(() => undefined);
     });
   }
 
   /**
-   * Replaces or removes the outgoing track of this kind.
-   * @param {string} kind
+   * Sends the current local tracks, with a share of the uplink.
+   * @param {number} peerCount the number of sessions that share the uplink
    */
-  async replace(kind) {
-    for (const each of this.connection.getTransceivers()) {
-      if (each.receiver.track.kind === kind) await each.sender.replaceTrack(this.context.track(kind));
+  update(peerCount) {
+    // This does not wait in the queue, which is blocked while the server is unreachable.
+    updateSenders(this.connection, this.context).then(async () => {
+      const videos = this.connection.getSenders().filter(({track}) => track?.kind === 'video');
+      for (const sender of videos) {
+        const parameters = sender.getParameters(), [encoding] = parameters.encodings ?? [];
+        if (!encoding) continue;
+        // A shared screen must stay legible, so it keeps its size and gets most of the bitrate.
+        const isScreen = sender.track?.contentHint === 'detail', share = videos.length < 2 ? 1 : isScreen ? 0.75 : 0.25;
+        encoding.maxBitrate = Math.round((UPLINK_BITS_PER_SECOND * share) / peerCount);
+        encoding.scaleResolutionDownBy = !isScreen && (peerCount > 2 || videos.length > 1) ? 2 : 1;
+        await sender.setParameters(parameters);
+      }
+    }).catch(() => undefined); // The connection is closing, or a later update has overtaken this one.
+  }
+
+  loudness() {
+    return this.connection.getReceivers().find(({track}) => track === this.tracks.microphone)?.getSynchronizationSources()[0]?.audioLevel ?? 0;
+  }
+
+  /** Derives the state from the connection and its traffic, and restarts ICE if the path is lost. */
+  #watch() {
+    if (this.hasEnded) return;
+    const {silentMillis, audioSilentMillis} = this.#monitor;
+    const isStalled = silentMillis >= STALL_MILLIS && audioSilentMillis - silentMillis < NO_MICROPHONE_MILLIS;
+    if (this.connection.connectionState === 'connected' && !isStalled) {
+      this.#restarts = 0;
+      this.#setState('connected');
+    } else if (this.state !== 'connecting') {
+      this.#setState('reconnecting');
+      this.#restartIce();
+    } else if (performance.now() - this.#createdAt > CONNECT_LIMIT_MILLIS) {
+      // An earlier failure of ICE is not final: a relay refuses the first candidates, and others follow.
+      this.#fail('no network path');
     }
   }
 
-  /**
-   * Divides the uplink among the participants.
-   * @param {number} participantCount
-   * @param {number} scaleDown the factor by which to scale the video down
-   */
-  async limit(participantCount, scaleDown) {
-    const sender = this.connection.getSenders().find(({track}) => track?.kind === 'video');
-    const parameters = sender?.getParameters();
-    if (!sender || !parameters?.encodings?.length) return;
-    parameters.encodings[0].maxBitrate = Math.round(UPLINK_BITS_PER_SECOND / participantCount);
-    parameters.encodings[0].scaleResolutionDownBy = scaleDown;
-    await sender.setParameters(parameters).catch(() => undefined); // The connection is closing.
-  }
-
-  /** Returns the peer's audio level, from 0 to 1. */
-  loudness() {
-    const receiver = this.connection.getReceivers().find((each) => each.track.kind === 'audio');
-    return receiver?.getSynchronizationSources()[0]?.audioLevel ?? 0;
-  }
-
-  /** Restarts ICE if media has stalled, since a relay may have failed. */
-  watch() {
-    const last = Math.max(0, ...this.connection.getReceivers().flatMap((each) => each.getSynchronizationSources()).map(({timestamp}) => timestamp));
-    const now = performance.now();
-    if (last !== this.#lastPacket.last) this.#lastPacket = {last, seen: now};
-    else if (last && now - this.#lastPacket.seen > STALL_MILLIS && now - this.#restartedAt > RESTART_INTERVAL_MILLIS) this.#restartIce();
-  }
-
-  /** Performs an ICE restart. */
   #restartIce() {
-    this.#markRestart();
+    if (performance.now() < this.#restartAt || !this.connection.currentRemoteDescription) return;
+    if (this.#restarts++ === RESTART_MILLIS.length) return this.#fail('ICE restarts found no network path');
+    this.#restartAt = Infinity;
+    this.context.client.check();
+    if (!this.initiates) {
+      this.#request('transport-replace', ...this.#transports()).catch(() => undefined).then(() => this.#restarted());
+      return;
+    }
     this.#enqueue(async () => {
-      if (this.connection.signalingState !== 'stable') return;
       await this.#refresh();
       await this.connection.setLocalDescription(await this.connection.createOffer({iceRestart: true}));
       this.#repeatOffer();
     });
   }
 
-  /** Suppresses further restarts until media arrives, since the peer may have turned off all of its devices. */
-  #markRestart() {
-    this.#lastPacket.seen = Infinity;
-    this.#restartedAt = performance.now();
+  #restarted() {
+    this.#restartAt = performance.now() + RESTART_MILLIS[Math.max(0, this.#restarts - 1)];
   }
 
   /** Repeats the offer until it is answered, because the call bridge may have lost its server too. */
   async #repeatOffer() {
-    while (this.state !== 'closed' && this.connection.signalingState === 'have-local-offer') {
-      this.#request('transport-replace', ...this.#transports()).catch(() => undefined);
-      await new Promise((resolve) => setTimeout(resolve, STALL_MILLIS));
+    while (!this.hasEnded && this.connection.signalingState === 'have-local-offer') {
+      this.#request('transport-replace', ...this.#transports()).catch(({condition}) => condition === 'item-not-found' && this.#fail(condition));
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MILLIS));
     }
   }
 
@@ -170,23 +195,24 @@ export class Peer extends EventTarget {
   }
 
   close() {
-    this.state = 'closed';
+    this.hasEnded = true;
+    if (this.state === 'connected') this.state = 'reconnecting';
     this.connection.close();
   }
 
-  /** @param {RTCPeerConnectionState} state */
+  /** @param {import('./quality.js').LinkState} state */
   #setState(state) {
-    if (this.state === 'closed') return;
+    if (this.state === state) return;
     this.state = state;
-    if (state === 'disconnected') this.#restartIce();
     this.dispatchEvent(new Event('change'));
   }
 
   /** @param {unknown} error */
-  #failed(error) {
-    if (this.state === 'closed') return;
-    console.warn('the session with', this.jid, 'stopped:', error);
-    this.#setState('failed');
+  #fail(error) {
+    if (this.hasEnded) return;
+    console.warn(`the connection has failed: ${error}`);
+    this.close();
+    this.dispatchEvent(new Event('failed'));
   }
 
   #description() {
@@ -222,7 +248,7 @@ export class Peer extends EventTarget {
    */
   #enqueue(step) {
     this.#queue = this.#queue.then(async () => {
-      if (this.state !== 'closed') await step();
-    }).catch((error) => this.#failed(error));
+      if (!this.hasEnded) await step();
+    }).catch((error) => this.#fail(error));
   }
 }

@@ -1,24 +1,32 @@
 // One peer connection to the call bridge's media server. It exchanges candidates and detects the loss of its network path.
+import {ConnectionMonitor} from './connection-monitor.js';
 
-const WATCH_MILLIS = 250;
-/** A connection that is not established within this time has failed. Browsers would wait much longer. */
-const CONNECT_LIMIT_MILLIS = 15_000;
 /** The packets after which media has certainly started. From then on, the server sends at least one report per second. */
 const MIN_PACKETS = 20;
+/** The silence that the interval between those reports does not explain. */
+const SILENCE_MILLIS = 1_250;
+/**
+ * Without steady traffic for this long, a silence counts only after this tolerance. A connection that sends no video receives only
+ * the server's reports, and the first of them can take three seconds.
+ */
+const STEADY_MILLIS = 2_000, SPARSE_TOLERANCE_MILLIS = 2_500;
+/** The silence after which the signaling connection is tested. */
+const EARLY_SILENCE_MILLIS = 500;
 
 /**
  * @typedef {object} ServerConnectionEvents
  * @property {(candidate: string) => void} candidate a local candidate; never called before the current step has finished
  * @property {() => void} changed the connection state has changed
+ * @property {(measurement: import('./connection-monitor.js').Measurement) => void} measured
+ * @property {() => void} silent nothing has arrived for a moment
  * @property {(error: unknown) => void} failed
  * @property {() => void} stalled nothing has arrived within the stall limit
  */
 
 export class ServerConnection {
-  /** The totals of all received streams. */
-  packets = {received: 0, lost: 0};
   #events;
-  #stallMillis;
+  #monitor = new ConnectionMonitor();
+  #hasStalled = false;
   #established = false;
   #queue = Promise.resolve();
   /** The server's candidates that have arrived before its session description. @type {string[]} */
@@ -26,28 +34,39 @@ export class ServerConnection {
 
   /**
    * @param {RTCConfiguration} network
-   * @param {number} stallMillis
+   * @param {{connectMillis: number, stallMillis: number}} limits how long the connection may take to be established, and may be silent
    * @param {ServerConnectionEvents} events
    */
-  constructor(network, stallMillis, events) {
+  constructor(network, {connectMillis, stallMillis}, events) {
     this.#events = events;
-    this.#stallMillis = stallMillis;
     this.peer = new RTCPeerConnection({...network, bundlePolicy: 'max-bundle'});
     this.peer.addEventListener('icecandidate', ({candidate}) => {
       if (candidate?.candidate && candidate.protocol !== 'tcp') this.enqueue(() => events.candidate(candidate.candidate));
     });
     this.peer.addEventListener('connectionstatechange', () => {
       // Before the first success, a failure is not final: a relay refuses the server's private address before its relay address arrives.
-      if (this.#established && ['disconnected', 'failed'].includes(this.state)) events.failed(`the connection is ${this.state}`);
-      this.#established ||= this.state === 'connected';
+      const state = this.peer.connectionState;
+      if (this.#established && ['disconnected', 'failed'].includes(state)) events.failed(`the connection is ${state}`);
+      this.#established ||= state === 'connected';
       events.changed();
     });
-    this.#watch().catch((error) => this.state !== 'closed' && events.failed(error));
+    const deadline = performance.now() + connectMillis;
+    this.#monitor.run(this.peer, {measured: events.measured, sampled: () => this.#watch(deadline, stallMillis)});
   }
 
-  /** @returns {RTCPeerConnectionState} */
+  /** @returns {import('./quality.js').LinkState} */
   get state() {
-    return this.peer.connectionState;
+    if (!this.#established) return 'connecting';
+    return this.peer.connectionState === 'connected' && this.#silentMillis < SILENCE_MILLIS ? 'connected' : 'reconnecting';
+  }
+
+  get #silentMillis() {
+    const {packets, silentMillis, steadyMillis} = this.#monitor;
+    return packets < MIN_PACKETS ? 0 : silentMillis - (steadyMillis < STEADY_MILLIS ? SPARSE_TOLERANCE_MILLIS : 0);
+  }
+
+  get #isClosed() {
+    return this.peer.signalingState === 'closed';
   }
 
   /**
@@ -56,9 +75,9 @@ export class ServerConnection {
    */
   enqueue(step) {
     this.#queue = this.#queue.then(async () => {
-      if (this.state !== 'closed') await step();
+      if (!this.#isClosed) await step();
     }).catch((error) => {
-      if (this.state !== 'closed') this.#events.failed(error);
+      if (!this.#isClosed) this.#events.failed(error);
     });
   }
 
@@ -77,33 +96,18 @@ export class ServerConnection {
     else this.peer.addIceCandidate({candidate, sdpMLineIndex: 0}).catch(() => undefined); // Another candidate may work.
   }
 
-  /** Detects a dead relay or server, which takes a browser seven seconds. A paused page does not count as a stall. */
-  async #watch() {
-    const start = performance.now();
-    let bytes = 0, silentMillis = 0;
-    for (;;) {
-      await new Promise((resolve) => setTimeout(resolve, WATCH_MILLIS));
-      if (this.state === 'closed') return;
-      if (!this.#established && performance.now() - start > CONNECT_LIMIT_MILLIS) throw new Error('no network path');
-      const now = await this.#statistics();
-      this.packets = now.packets;
-      silentMillis = now.bytes === bytes && now.sent + now.packets.received >= MIN_PACKETS ? silentMillis + WATCH_MILLIS : 0;
-      bytes = now.bytes;
-      if (silentMillis >= this.#stallMillis) return this.#events.stalled();
-    }
-  }
-
-  async #statistics() {
-    const total = {bytes: 0, sent: 0, packets: {received: 0, lost: 0}};
-    for (const report of (await this.peer.getStats()).values()) {
-      if (report.type === 'candidate-pair') total.bytes += report.bytesReceived ?? 0;
-      if (report.type === 'outbound-rtp') total.sent += report.packetsSent ?? 0;
-      if (report.type === 'inbound-rtp') {
-        total.packets.received += report.packetsReceived ?? 0;
-        total.packets.lost += report.packetsLost ?? 0;
-      }
-    }
-    return total;
+  /**
+   * Detects a dead relay or server, which takes a browser seven seconds.
+   * @param {number} deadline
+   * @param {number} stallMillis
+   */
+  #watch(deadline, stallMillis) {
+    const silence = this.#silentMillis;
+    if (silence === EARLY_SILENCE_MILLIS) this.#events.silent();
+    if (this.#hasStalled || (this.#established ? silence < stallMillis : performance.now() < deadline)) return;
+    this.#hasStalled = true;
+    if (this.#established) this.#events.stalled();
+    else this.#events.failed('no network path');
   }
 
   close() {

@@ -30,17 +30,23 @@ export function gridTile(stage, count, gap) {
 }
 
 /**
- * Returns the size of the thumbnails, and the height that remains for the featured tile above them.
+ * Returns the size of the thumbnails, and the size that remains for the featured tile. On a wide stage, a few thumbnails stand in a
+ * column beside that tile; otherwise they fill rows below it.
  * @param {Size} stage
  * @param {number} count the number of thumbnails
  * @param {number} gap
  */
 export function speakerTiles(stage, count, gap) {
+  const columnWidth = Math.min(MAX_THUMBNAIL_PIXELS, Math.floor(stage.width / 5));
+  const columnHeight = Math.min(Math.floor(columnWidth / BEST_ASPECT), divide(stage.height, count, gap));
+  if (stage.width > stage.height * BEST_ASPECT && columnHeight >= MIN_THUMBNAIL_PIXELS) {
+    return {width: columnWidth, height: columnHeight, beside: true, featured: {width: stage.width - columnWidth - gap, height: stage.height}};
+  }
   const rows = Math.ceil(count / Math.max(1, Math.floor((stage.width + gap) / (MIN_THUMBNAIL_PIXELS + gap))));
   const width = Math.min(MAX_THUMBNAIL_PIXELS, divide(stage.width, Math.ceil(count / rows), gap));
   const height = Math.min(Math.floor(width / BEST_ASPECT), divide(stage.height * MAX_THUMBNAIL_SHARE, rows, gap));
   const usedRows = Math.ceil(count / Math.max(1, Math.floor((stage.width + gap) / (width + gap))));
-  return {width, height, featuredHeight: stage.height - usedRows * (height + gap)};
+  return {width, height, beside: false, featured: {width: stage.width, height: stage.height - usedRows * (height + gap)}};
 }
 
 /**

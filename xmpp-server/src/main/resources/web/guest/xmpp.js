@@ -3,7 +3,6 @@
 export const CLIENT = 'jabber:client';
 export const STANZAS = 'urn:ietf:params:xml:ns:xmpp-stanzas';
 const FRAMING = 'urn:ietf:params:xml:ns:xmpp-framing';
-const SASL = 'urn:ietf:params:xml:ns:xmpp-sasl';
 /** The timeout for one response, in milliseconds. */
 export const TIMEOUT_MILLIS = 20_000;
 
@@ -63,21 +62,13 @@ export class Stream {
   }
 
   /**
-   * @param {string} user a bare JID
-   * @param {string} password
+   * Opens or restarts the stream, and returns its features.
+   * @param {string} domain
    */
-  async logIn(user, password) {
-    const [name, domain] = user.split('@');
-    await this.#open(domain);
-    const answer = await this.exchange(xml('auth', SASL, {mechanism: 'PLAIN'}, btoa(String.fromCharCode(...new TextEncoder().encode(`\0${name}\0${password}`)))));
-    if (answer.localName !== 'success') throw new XmppError(answer.firstElementChild?.localName ?? 'not-authorized');
-    await this.#open(domain);
-  }
-
-  /** @param {string} domain */
-  async #open(domain) {
+  async open(domain) {
     const features = await this.exchange(xml('open', FRAMING, {to: domain, version: '1.0'}));
     if (features.localName !== 'features') throw new XmppError(features.firstElementChild?.localName ?? features.localName);
+    return features;
   }
 
   /**
@@ -86,10 +77,17 @@ export class Stream {
    * @returns {Promise<Element>}
    */
   exchange(element) {
-    /** @type {Promise<Element>} */
-    const answer = new Promise((resolve, reject) => { this.#next = {resolve, reject}; });
+    const answer = this.next();
     this.send(element);
-    return withTimeout(answer);
+    return answer;
+  }
+
+  /**
+   * Returns the next element that is not a stanza.
+   * @returns {Promise<Element>}
+   */
+  next() {
+    return withTimeout(new Promise((resolve, reject) => { this.#next = {resolve, reject}; }));
   }
 
   /** @param {Element} element */
@@ -104,7 +102,7 @@ export class Stream {
     this.socket.close();
   }
 
-  /** Abandons the connection immediately, because a dead socket can onElement minutes to report its closure. */
+  /** Abandons the connection immediately, because a dead socket can take minutes to report its closure. */
   drop() {
     const {ended} = this;
     this.ended = () => undefined;

@@ -21,9 +21,11 @@ export const brand = (home = '/') =>
  */
 export function toast(words) {
   document.querySelector('.toast')?.remove();
-  const box = el('div', {class: 'toast', role: 'status'}, words);
+  const box = el('div', {class: 'toast', role: 'status', popover: 'manual'});
   document.body.append(box);
-  setTimeout(() => box.remove(), 4000);
+  box.showPopover?.(); // Only a popover is shown above a modal dialog.
+  setTimeout(() => box.append(words), 50); // A screen reader announces only changes of a region that it already knows.
+  setTimeout(() => box.remove(), Math.max(4000, 70 * words.length));
 }
 
 /**

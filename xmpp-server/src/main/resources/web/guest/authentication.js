@@ -1,0 +1,53 @@
+// Authenticates a stream with a password, or with a login token (XEP-0484). The token lets a user's page return to its call after a
+// reload without storing the password.
+import {XmppError, xml} from './xmpp.js';
+
+const SASL = 'urn:ietf:params:xml:ns:xmpp-sasl';
+const SASL2 = 'urn:xmpp:sasl:2';
+const FAST = 'urn:xmpp:fast:0';
+const TOKEN_MECHANISM = 'HT-SHA-256-NONE';
+
+/**
+ * @typedef {object} LoginToken
+ * @property {string} agent the ID of this browser, to which the token is bound
+ * @property {string} secret empty until the server has issued one; it is replaced when the server issues another
+ */
+
+/** @param {string} text */
+const utf8 = (text) => new TextEncoder().encode(text);
+/** @param {Iterable<number>} bytes */
+const base64 = (bytes) => btoa(String.fromCharCode(...bytes));
+
+/**
+ * @param {import('./xmpp.js').Stream} stream a stream that has not been opened yet
+ * @param {{user: string, password: string, token?: LoginToken}} credentials
+ * @param {boolean} [invalidate] whether this is the last use of the token
+ */
+export async function authenticate(stream, {user, password, token}, invalidate = false) {
+  const [name, domain] = user.split('@'), plain = base64(utf8(`\0${name}\0${password}`));
+  const features = await stream.open(domain);
+  if (!token || !features.getElementsByTagNameNS(FAST, 'fast').length || (password && token.secret)) {
+    if (!password) throw new XmppError('invalid-mechanism');
+    requireSuccess(await stream.exchange(xml('auth', SASL, {mechanism: 'PLAIN'}, plain)));
+    await stream.open(domain);
+    return;
+  }
+  const response = password ? plain : base64([...utf8(`${name}\0`), ...await prove(token.secret)]);
+  const success = requireSuccess(await stream.exchange(xml('authenticate', SASL2, {mechanism: password ? 'PLAIN' : TOKEN_MECHANISM},
+    xml('initial-response', SASL2, {}, response), xml('user-agent', SASL2, {id: token.agent}, xml('software', SASL2, {}, 'Trestle call page')),
+    password ? xml('request-token', FAST, {mechanism: TOKEN_MECHANISM}) : xml('fast', FAST, {invalidate: invalidate ? 'true' : null}))));
+  token.secret = success.getElementsByTagNameNS(FAST, 'token')[0]?.getAttribute('token') ?? token.secret;
+  await stream.next(); // The stream features follow without a restart.
+}
+
+/** @param {Element} answer */
+function requireSuccess(answer) {
+  if (answer.localName !== 'success') throw new XmppError(answer.firstElementChild?.localName ?? 'not-authorized');
+  return answer;
+}
+
+/** @param {string} secret */
+async function prove(secret) {
+  const key = await crypto.subtle.importKey('raw', utf8(secret), {name: 'HMAC', hash: 'SHA-256'}, false, ['sign']);
+  return new Uint8Array(await crypto.subtle.sign('HMAC', key, utf8('Initiator')));
+}

@@ -1,0 +1,101 @@
+// Reads the statistics of one peer connection: whether anything arrives, how much is lost, and which path the media takes.
+
+const SAMPLE_MILLIS = 250, SAMPLES_PER_MEASUREMENT = 4;
+
+/**
+ * @typedef {{received: number, lost: number}} Packets
+ * @typedef {object} Measurement what has happened within one second
+ * @property {Map<string, Packets>} inbound by the ID of the media section
+ * @property {number | null} outboundLoss the share of the sent packets that the other side has missed, from 0 to 1
+ * @property {number | null} rttMillis
+ * @property {string} transport `direct`, `relay-udp`, `relay-tcp`, `relay-tls` or `none`
+ * @property {string} relay the host and port of the TURN server in use
+ */
+
+/**
+ * @param {Iterable<Packets | undefined>} parts
+ * @returns {Packets}
+ */
+export const totalOf = (parts) => [...parts].reduce((/** @type {Packets} */ sum, part) =>
+  ({received: sum.received + (part?.received ?? 0), lost: sum.lost + (part?.lost ?? 0)}), {received: 0, lost: 0});
+
+export class ConnectionMonitor {
+  /** For how long nothing has arrived. It counts samples, so a paused page does not mistake its pause for silence. */
+  silentMillis = 0;
+  /** For how long no audio has arrived. An open microphone sends continuously, also while it is muted. */
+  audioSilentMillis = Infinity;
+  /** For how long something has arrived in every sample, up to the present silence. */
+  steadyMillis = 0;
+  /** The media packets sent and received so far. */
+  packets = 0;
+  #activity = 0;
+  #audioPackets = 0;
+  /** The reports of the previous measurement. @type {RTCStatsReport | null} */
+  #previous = null;
+
+  /**
+   * Samples the connection until it is closed.
+   * @param {RTCPeerConnection} connection
+   * @param {{sampled: () => void, measured: (measurement: Measurement) => void}} events
+   */
+  async run(connection, {sampled, measured}) {
+    const isClosed = () => connection.signalingState === 'closed';
+    for (let count = 1; !isClosed(); count++) {
+      await new Promise((resolve) => setTimeout(resolve, SAMPLE_MILLIS));
+      const stats = isClosed() ? null : await connection.getStats().catch(() => null);
+      if (!stats || isClosed()) continue;
+      this.#sample([...stats.values()]);
+      if (count % SAMPLES_PER_MEASUREMENT === 0) measured(this.#measure(stats));
+      sampled();
+    }
+  }
+
+  /** @param {any[]} reports */
+  #sample(reports) {
+    let activity = 0, audioPackets = 0;
+    this.packets = 0;
+    for (const {type, kind, bytesReceived = 0, responsesReceived = 0, packetsReceived = 0, packetsSent = 0} of reports) {
+      if (type === 'candidate-pair') activity += bytesReceived + responsesReceived;
+      if (type === 'inbound-rtp' && kind === 'audio') audioPackets += packetsReceived;
+      if (type === 'inbound-rtp' || type === 'outbound-rtp') this.packets += packetsReceived + packetsSent;
+    }
+    // The totals drop when the browser discards a candidate pair or a stream.
+    const hasAudio = audioPackets > this.#audioPackets, hasTraffic = hasAudio || activity > this.#activity;
+    if (hasTraffic) this.steadyMillis = this.silentMillis ? 0 : this.steadyMillis + SAMPLE_MILLIS;
+    this.silentMillis = hasTraffic ? 0 : this.silentMillis + SAMPLE_MILLIS;
+    this.audioSilentMillis = hasAudio ? 0 : this.audioSilentMillis + SAMPLE_MILLIS;
+    [this.#activity, this.#audioPackets] = [activity, audioPackets];
+  }
+
+  /**
+   * @param {RTCStatsReport} stats
+   * @returns {Measurement}
+   */
+  #measure(stats) {
+    const reports = [...stats.values()], previous = this.#previous;
+    this.#previous = stats;
+    /** @type {(report: any, counter: string) => number} */
+    const increase = (report, counter) => Math.max(0, (report?.[counter] ?? 0) - (previous?.get(report?.id)?.[counter] ?? 0));
+    /** @type {Map<string, Packets>} */
+    const inbound = new Map();
+    let sent = 0, missed = 0;
+    for (const report of reports) {
+      if (report.type === 'inbound-rtp') {
+        inbound.set(report.mid, totalOf([inbound.get(report.mid), {received: increase(report, 'packetsReceived'), lost: increase(report, 'packetsLost')}]));
+      } else if (report.type === 'remote-inbound-rtp') {
+        const packets = increase(stats.get(report.localId), 'packetsSent');
+        sent += packets;
+        missed += packets * (report.fractionLost ?? 0);
+      }
+    }
+    // Firefox marks the pair in use, and the other browsers name it in the report of the transport.
+    const pair = stats.get(reports.find(({type}) => type === 'transport')?.selectedCandidatePairId) ?? reports.find(({selected}) => selected);
+    const local = stats.get(pair?.localCandidateId), relayProtocol = local?.relayProtocol ?? (local?.candidateType === 'relay' ? 'udp' : '');
+    return {
+      inbound, outboundLoss: sent ? missed / sent : null,
+      rttMillis: pair?.currentRoundTripTime === undefined ? null : pair.currentRoundTripTime * 1000,
+      transport: !local ? 'none' : relayProtocol ? `relay-${relayProtocol}` : 'direct',
+      relay: (relayProtocol && /^turns?:([^?]+)/.exec(local.url ?? '')?.[1]) || '',
+    };
+  }
+}
