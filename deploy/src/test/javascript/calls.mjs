@@ -168,7 +168,7 @@ async function surviveBridge(action, everyone) {
   await Promise.all(everyone.map(async (page) => {
     const connections = (count) => window.seen.filter(([, what]) => what === "session").length >= count;
     await page.waitForFunction(connections, everyone.length - 1, { polling: 100 });
-    await page.locator(".head .good:not(.poor)").waitFor({ state: "attached" });
+    await page.locator(".head .link.good").waitFor({ state: "attached" });
     await mediaFlows(page);
   }));
   console.log(`measured: ${everyone.length} participants have new media ${Date.now() - start} ms after ${action}`);

@@ -113,12 +113,13 @@ async function switchLayers(ann, ben, cyd) {
 }
 
 async function shareScreen(ann, cyd) {
-  await click(ann, "Screen");
+  await click(ann, /^Screen/);
   await cyd.locator(".tile.featured.whole", { hasText: "Ann" }).waitFor();
-  await seesWidth(cyd, "Ann", await ann.evaluate(() => window.screenWidth));
-  await photograph(cyd, "screen");
-  await click(ann, "Screen");
+  await seesWidth(cyd, "Screen of Ann", await ann.evaluate(() => window.screenWidth));
   await seesWidth(cyd, "Ann", TINY_CAMERA.width);
+  await photograph(cyd, "screen");
+  await click(ann, /^Screen/);
+  await cyd.locator(".tile.whole").waitFor({ state: "detached" });
   passed("shared a screen");
 }
 

@@ -54,12 +54,13 @@ export function observe({ camera, color, isWatched }) {
   MediaDevices.prototype.getDisplayMedia = async () => new MediaStream([paint({ width: screenWidth, height: 240, frameRate: 5 }, "white")]);
 
   const playback = new WeakMap();
-  const remoteTiles = () => [...document.querySelectorAll(".tile:not(.own)")]
+  const remoteTiles = () => [...document.querySelectorAll(".tile:not(.local)")]
     .map((tile) => ({ name: tile.querySelector("bdi")?.textContent, video: tile.querySelector("video") }));
   setInterval(() => {
     for (const { video } of remoteTiles().filter((tile) => tile.video)) {
       const before = playback.get(video) ?? { frames: 0, lastFrame: 0, playingSince: 0 }, now = Date.now();
       const frames = video.getVideoPlaybackQuality().totalVideoFrames;
+      if (frames < before.frames) before.frames = 0; // The tile plays another track.
       if (frames > before.frames) playback.set(video, { frames, lastFrame: now, playingSince: now - before.lastFrame > GAP_MILLIS ? now : before.playingSince });
     }
   }, 100);
@@ -72,10 +73,12 @@ export function observe({ camera, color, isWatched }) {
       const stats = await connection.getStats(), pair = stats.get([...stats.values()].find(({ type }) => type === "transport")?.selectedCandidatePairId);
       return [pair?.localCandidateId, pair?.remoteCandidateId].map((id) => stats.get(id)?.candidateType).join("-");
     })),
-    audioPacketsSent: async () => (await reports()).find(({ type, kind }) => type === "outbound-rtp" && kind === "audio")?.packetsSent ?? 0,
+    audioPacketsSent: async () => (await reports()).find(({ type, mid }) => type === "outbound-rtp" && mid === "0")?.packetsSent ?? 0,
+    /** The microphone of a participant is the section before that of the camera. */
     audioPacketsFrom: async (name) => {
-      const track = remoteTiles().find((tile) => tile.name === name)?.video?.srcObject.getAudioTracks()[0];
-      return (await reports()).find(({ type, trackIdentifier }) => type === "inbound-rtp" && trackIdentifier === track?.id)?.packetsReceived ?? 0;
+      const [camera] = remoteTiles().find((tile) => tile.name === name)?.video?.srcObject?.getTracks() ?? [], all = await reports();
+      const mid = all.find(({ type, trackIdentifier }) => type === "inbound-rtp" && trackIdentifier === camera?.id)?.mid;
+      return all.find((each) => each.type === "inbound-rtp" && each.kind === "audio" && each.mid === String(mid - 1))?.packetsReceived ?? 0;
     },
     /** Switches the microphone without the knowledge of the page, so that the call is not told. */
     setMicrophone: (enabled) => {

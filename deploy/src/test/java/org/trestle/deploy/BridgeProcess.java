@@ -6,10 +6,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The packaged call bridge, running as a process of the distribution with the configuration from {@code bridge init}. */
 final class BridgeProcess implements AutoCloseable {
+    private static final Pattern JANUS_PID = Pattern.compile("Janus is running as process (\\d+)");
+
     private final String name;
     private final Path config;
     private final Path log;
@@ -56,6 +59,17 @@ final class BridgeProcess implements AutoCloseable {
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }
+    }
+
+    /** Returns the Janus process that the bridge has started last. */
+    ProcessHandle janus() {
+        String pid = JANUS_PID
+                .matcher(log())
+                .results()
+                .reduce((earlier, later) -> later)
+                .orElseThrow(() -> new AssertionError(log()))
+                .group(1);
+        return ProcessHandle.of(Long.parseLong(pid)).orElseThrow();
     }
 
     /** Sends SIGKILL and waits for the process to exit. */

@@ -41,6 +41,16 @@ final class IsolatedHost implements AutoCloseable {
         return List.of("nsenter", "--target", String.valueOf(holder.pid()), "--net");
     }
 
+    /** Returns the process that identifies the namespace. */
+    long pid() {
+        return holder.pid();
+    }
+
+    /** Runs a shell script on this host. The script must succeed. */
+    void run(String script) throws IOException, InterruptedException {
+        Shell.run("nsenter", "--target", String.valueOf(pid()), "--net", "sh", "-ec", script);
+    }
+
     @Override
     public void close() {
         holder.destroyForcibly();

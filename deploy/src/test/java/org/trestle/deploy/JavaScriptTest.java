@@ -17,6 +17,11 @@ final class JavaScriptTest {
     }
 
     @Test
+    void callPagePassesItsUnitTests() throws Exception {
+        NpmTool.test("local-media.test.mjs", "page-logic.test.mjs");
+    }
+
+    @Test
     void passesTypeCheck() throws Exception {
         NpmTool.run("tsc", "--project", NpmTool.FOLDER.toString());
     }

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.Timeout;
 final class LargeCallIT {
     private static final String DEFAULT_TIMING = "trestle.cluster { election = 300 ms, lease = 2 s, submit = 5 s }";
     private static final String CALL_ID = "1000";
-    private static final Pattern JANUS_PID = Pattern.compile("Janus is running as process (\\d+)");
     private static final List<String> STEPS = List.of(
             "everyone sees everyone",
             "active speaker",
@@ -54,7 +53,7 @@ final class LargeCallIT {
                 bridge.awaitReady();
                 String status = first.list("bridge", "status");
                 assertTrue(status.contains("janus"), () -> status + bridge.log());
-                assertIsPrivate(janus(bridge), host);
+                assertIsPrivate(bridge.janus(), host);
                 assertEquals(STEPS, runCall(host, cluster, bridge), bridge::log);
             }
         }
@@ -63,10 +62,10 @@ final class LargeCallIT {
     private static List<String> runCall(IsolatedHost host, TestCluster cluster, BridgeProcess bridge) throws Exception {
         Map<String, PageScript.Action> actions = Map.of(
                 "KILL JANUS",
-                () -> assertTrue(janus(bridge).destroyForcibly()),
+                () -> assertTrue(bridge.janus().destroyForcibly()),
                 "KILL THE BRIDGE",
                 () -> {
-                    ProcessHandle janus = janus(bridge);
+                    ProcessHandle janus = bridge.janus();
                     bridge.kill();
                     bridge.start();
                     // A process that has exited has no command, even before it is reaped.
@@ -81,16 +80,6 @@ final class LargeCallIT {
         List<String> words = new ArrayList<>(List.of(System.getProperty("trestle.participants", "3"), CALL_ID));
         cluster.nodes().forEach(node -> words.add("https://" + node.address() + ":" + node.sharedPort() + "/join"));
         return PageScript.run(host.wrapper(), "large-call.mjs", Map.of(), actions, words.toArray(String[]::new));
-    }
-
-    private static ProcessHandle janus(BridgeProcess bridge) {
-        String pid = JANUS_PID
-                .matcher(bridge.log())
-                .results()
-                .reduce((earlier, later) -> later)
-                .orElseThrow(() -> new AssertionError(bridge.log()))
-                .group(1);
-        return ProcessHandle.of(Long.parseLong(pid)).orElseThrow();
     }
 
     /** Janus has loaded two modules, and listens on one TCP port, on loopback. */

@@ -33,6 +33,15 @@ final class NpmTool {
         return run(input, List.of("node", FOLDER.resolve(name).toString()));
     }
 
+    /** Runs test files with the test runner of Node.js. */
+    static void test(String... names) throws Exception {
+        List<String> command = new ArrayList<>(List.of("node", "--test"));
+        for (String name : names) {
+            command.add(FOLDER.resolve(name).toString());
+        }
+        run(new File("/dev/null"), command);
+    }
+
     private static String run(File input, List<String> command) throws Exception {
         Programs.need("node");
         Process process = new ProcessBuilder(command)

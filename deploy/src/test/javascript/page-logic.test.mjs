@@ -1,0 +1,70 @@
+// Tests the modules of the call page that do not touch the page. Usage: node --test page-logic.test.mjs
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import ICAL from "ical.js";
+import { calendarFile } from "../../../../xmpp-server/src/main/resources/web/guest/calendar.js";
+import { splitLinks } from "../../../../xmpp-server/src/main/resources/web/guest/links.js";
+import { assess, QualityRating } from "../../../../xmpp-server/src/main/resources/web/guest/quality.js";
+
+test("a calendar program reads back any meeting name", () => {
+  const link = "https://join.example.com/join/1000?secret=a-b_c", start = new Date("2027-03-28T00:30:00Z");
+  for (const title of ["Planning", "a;b,c\\d\\n", "週會 🙂".repeat(30), "x\nEND:VEVENT\nATTENDEE:mailto:eve@example.com"]) {
+    const file = calendarFile({ title, description: `${title}\n${link}`, link, start, minutes: 90 });
+    const events = new ICAL.Component(ICAL.parse(file)).getAllSubcomponents("vevent").map((each) => new ICAL.Event(each));
+    assert.deepEqual(events.map((each) => [each.summary, each.description, each.location, each.attendees, each.startDate.toJSDate(), each.endDate.toJSDate()]),
+      [[title, `${title}\n${link}`, link, [], start, new Date("2027-03-28T02:00:00Z")]]);
+    assert.ok(file.split("\r\n").every((line) => Buffer.byteLength(line) <= 75));
+  }
+});
+
+test("only web addresses become links, and the text stays complete", () => {
+  for (const [text, ...urls] of [
+    ["See https://example.com/a?b=1&c=2.", "https://example.com/a?b=1&c=2"],
+    ["(http://example.com/x), https://example.com/Raft_(algorithm)!", "http://example.com/x", "https://example.com/Raft_(algorithm)"],
+    ["請看https://example.com/a，謝謝", "https://example.com/a"],
+    ["javascript:alert(1) data:text/html,x https:// https://... https://bank.example@evil.example/"],
+    ['https://example.com/"onclick="x', "https://example.com/"]]) {
+    const parts = splitLinks(text);
+    assert.deepEqual(parts.flatMap(({ url }) => url ?? []), urls);
+    assert.equal(parts.map((part) => part.text).join(""), text);
+  }
+});
+
+test("a rating follows lasting loss in either direction, and ignores one burst", () => {
+  const rate = (...seconds) => {
+    const rating = new QualityRating();
+    for (const [lost, outbound = 0, rtt = 20] of seconds) rating.add({ received: 100 - lost, lost }, outbound, rtt);
+    return rating.value;
+  };
+  assert.equal(rate(), "");
+  assert.equal(rate([0], [0], [90], [0], [0]), "good");
+  assert.equal(rate([0], [0], [30], [30], [30]), "poor");
+  assert.equal(rate([5], [5], [5]), "fair");
+  assert.equal(rate([0, 0.3], [0, 0.3], [0, 0.3]), "poor");
+  assert.equal(rate([0, 0, 1500], [0, 0, 1500]), "poor");
+  assert.equal(rate([30], [30], [30], [0], [0], [0]), "good");
+});
+
+test("the status names the connection that is at fault", () => {
+  const link = (jid, quality, reported = "", state = "connected") => ({ jid, quality, reported, state });
+  const server = (quality, state = "connected") => ({ quality, state });
+  for (const [expected, mediaServer, ...links] of [
+    ["none", undefined],
+    ["good", undefined, link("ben", "good")],
+    ["connecting", undefined, link("ben", "good"), link("cyd", "", "", "connecting")],
+    ["between ben", undefined, link("ben", "poor")],
+    ["other ben", undefined, link("ben", "poor"), link("cyd", "good")],
+    ["own", undefined, link("ben", "poor"), link("cyd", "poor")],
+    ["reconnecting", undefined, link("ben", "good", "", "reconnecting")],
+    ["other-reconnecting ben", undefined, link("ben", "good", "", "reconnecting"), link("cyd", "good")],
+    ["own", server("poor"), link("ben", "good")],
+    ["own", server("good"), link("ben", "poor"), link("cyd", "poor")],
+    ["other ben", server("good"), link("ben", "poor", "poor")],
+    ["other ben", server("good"), link("ben", "good", "poor"), link("cyd", "good")],
+    ["several ben", server("good"), link("ben", "poor", "poor"), link("cyd", "poor", "poor")],
+    ["reconnecting", server("good", "reconnecting"), link("ben", "good")]]) {
+    const { summary, jid } = assess(true, mediaServer, links);
+    assert.equal(`${summary} ${jid}`.trim(), expected, JSON.stringify([mediaServer, links]));
+  }
+  assert.equal(assess(false, server("good"), []).summary, "reconnecting");
+});
