@@ -131,6 +131,14 @@ public final class StructureInspector {
         if (listed != expected) {
             throw new StoreDamageException("archive " + archive + " lists " + listed + " of " + expected + " records");
         }
+        // The unary plus keeps SQLite from answering the first count from the index as well.
+        long difference = database.number(
+                "SELECT (SELECT count(*) FROM entries WHERE archive = ?1 AND +peer <> 0) - "
+                        + "(SELECT count(*) FROM entries INDEXED BY entries_by_peer WHERE archive = ?1 AND peer <> 0)",
+                archive);
+        if (difference != 0) {
+            throw new StoreDamageException("an index of archive " + archive + " does not match its records");
+        }
     }
 
     /** Verifies that a query of this archive would see all its records. */
