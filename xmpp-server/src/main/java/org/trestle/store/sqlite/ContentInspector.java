@@ -165,7 +165,12 @@ public final class ContentInspector {
             return false;
         }
         if (peer != 0) {
-            require(stored, "SELECT 1 FROM entries INDEXED BY entries_by_peer" + matches + " AND peer <> 0", row);
+            // Reading the last column makes SQLite check the size of the index entry, which a search does not.
+            require(
+                    stored,
+                    "SELECT typeof(address) = 'integer' FROM entries INDEXED BY entries_by_peer" + matches
+                            + " AND peer <> 0",
+                    row);
         }
         if (!importedId.isEmpty()) {
             require(
