@@ -255,6 +255,16 @@ async function spaces() {
   await button("Save").click();
   await dialog.getByText("2468", { exact: true }).waitFor();
   await finish("Close");
+  await button(`Edit: ${MARKUP}`).click();
+  await dialog.getByLabel("Owner").fill("alice@trestle.test");
+  await dialog.getByLabel("Use a waiting room").check();
+  await button("Save").click();
+  await dialog.getByText("2468", { exact: true }).waitFor();
+  await finish("Close");
+  await page.reload();
+  await button(`Edit: ${MARKUP}`).click();
+  if (!(await dialog.getByLabel("Use a waiting room").isChecked())) throw new Error("the waiting room was not saved");
+  await finish("Cancel");
   await button(`Delete: ${MARKUP}`).click();
   await dialog.getByLabel("to confirm").fill(MARKUP);
   await finish("Delete");

@@ -21,6 +21,7 @@ import {rowAction} from './ui/table.js';
  * @property {boolean} hasPasscode
  * @property {string | null} owner
  * @property {boolean} guests
+ * @property {boolean} waitingRoom
  * @property {string} [passcode] absent in the list, like the link
  * @property {string} [link]
  */
@@ -77,14 +78,17 @@ function spaceForm(space) {
   const passcode = textField(t('space.passcode'), {inputmode: 'numeric'}, t(space?.hasPasscode ? 'space.passcode.keep' : 'space.passcode.hint'));
   const owner = textField(t('space.owner'), {value: space?.owner}, t('space.owner.hint'));
   const guests = checkbox(t('space.guests'), space?.guests ?? true);
+  const hadWaitingRoom = space?.waitingRoom ?? false;
+  const waitingRoom = checkbox(t('space.waiting-room'), hadWaitingRoom);
   /**
    * Only changed values are sent, so that a concurrent change to another field is kept. The value `none` unsets a field.
    * @param {{input: HTMLInputElement}} field
    */
   const changed = ({input}) => (input.value.trim() === input.defaultValue ? undefined : input.value.trim() || 'none');
-  return {parts: [name, callId, passcode, owner, guests].map((field) => field.element),
+  return {parts: [name, callId, passcode, owner, guests, waitingRoom].map((field) => field.element),
     values: () => ({name: space ? changed(name) : name.input.value.trim(), 'call-id': changed(callId), passcode: changed(passcode), owner: changed(owner),
-      guests: guests.input.checked ? 'on' : 'off'})};
+      guests: guests.input.checked ? 'on' : 'off',
+      'waiting-room': waitingRoom.input.checked === hadWaitingRoom ? undefined : hadWaitingRoom ? 'off' : 'on'})};
 }
 
 function add() {
@@ -98,6 +102,6 @@ function edit(space) {
   const noPasscode = checkbox(t('space.passcode.remove'));
   const newLink = checkbox(t('space.new-link'));
   return formDialog({title: t('space.edit.title', {name: space.name}), submit: t('save'), success: t('saved'), renderResult: invitation,
-    parts: [...parts, space.hasPasscode && noPasscode.element, newLink.element],
+    parts: [...parts, space.hasPasscode && noPasscode.element, newLink.element, el('p', {class: 'small soft'}, t('space.edit.effect'))],
     run: () => execute('space set', {space: space.id, ...values(), ...(noPasscode.input.checked ? {passcode: 'none'} : {}), 'new-link': newLink.input.checked})});
 }
