@@ -123,7 +123,7 @@ async function shareScreen(ann, cyd) {
   passed("shared a screen");
 }
 
-/** Cyd's page keeps sending audio after the mute, as a modified page would. Janus must not forward it. */
+/** Cyd's page keeps sending packets after the mute. They are silent, but those of a modified page would not be, so Janus must not forward them. */
 async function mute(ann, ben, cyd) {
   const received = () => ben.evaluate(() => window.audioPacketsFrom("Cyd")), sent = () => cyd.evaluate(() => window.audioPacketsSent());
   const audioIsForwarded = async () => {
@@ -141,9 +141,7 @@ async function mute(ann, ben, cyd) {
   await click(ann, "Mute Cyd");
   await click(ann, "Participants");
   await cyd.locator(".controls .audio[aria-pressed=false]").waitFor();
-  await cyd.evaluate(() => window.setMicrophone(true));
   await expectForwarding(false);
-  await cyd.evaluate(() => window.setMicrophone(false));
   await click(cyd, "Microphone");
   await expectForwarding(true);
   passed("muted in Janus");

@@ -17,6 +17,10 @@ class Track extends EventTarget {
     Object.assign(this, { kind, device });
   }
 
+  get readyState() {
+    return this.live ? "live" : "ended";
+  }
+
   stop() {
     this.live = false;
   }
@@ -99,7 +103,8 @@ const ACTIONS = {
   }).map(([name, action]) => [`${name} ${kind}`, action]))),
   "moderator mutes"({ own, model }) {
     model.audio = false;
-    own.setOn("audio", false);
+    own.silence();
+    assert.ok(!own.isLive("microphone") && !own.isLive("screen-audio"));
   },
   share({ own, model }) {
     model.screen = !model.screen && model.phase === "call";

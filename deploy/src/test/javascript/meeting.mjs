@@ -137,7 +137,7 @@ async function moderateAndReload() {
 }
 
 async function useKeyboard() {
-  await ben.page.locator("h1").click();
+  for (const state of [true, false]) await ben.press("Microphone").then(() => ben.reads("", `.controls .audio[aria-pressed=${state}]`));
   await ben.page.keyboard.down(" ");
   await ann.hears();
   await ben.page.keyboard.up(" ");
@@ -160,9 +160,11 @@ async function useKeyboard() {
   passed("raised hands");
 
   await ben.page.keyboard.press("c");
-  await ben.page.keyboard.type("My draft: https://example.com/plan?v=2.\n");
+  await ben.page.keyboard.type("My draft: https://example.com/plan?v=2.");
+  await ben.press("Send");
+  await ben.page.keyboard.type("move on");
   await announces(ann, "Ben Okafor writes: My draft: https://example.com/plan?v=2.");
-  await ben.page.locator(".controls .audio[aria-pressed=false]").waitFor(); // Typing triggers no shortcut.
+  assert.equal(await ben.page.locator("#message").inputValue(), "move on"); // Typing triggers no shortcut.
   await ann.press("Chat");
   assert.equal(await ann.page.getByRole("log").getByRole("link").getAttribute("href"), "https://example.com/plan?v=2");
   await inspect(ann, "chat");

@@ -80,9 +80,5 @@ export function observe({ camera, color, isWatched }) {
       const mid = all.find(({ type, trackIdentifier }) => type === "inbound-rtp" && trackIdentifier === camera?.id)?.mid;
       return all.find((each) => each.type === "inbound-rtp" && each.kind === "audio" && each.mid === String(mid - 1))?.packetsReceived ?? 0;
     },
-    /** Switches the microphone without the knowledge of the page, so that the call is not told. */
-    setMicrophone: (enabled) => {
-      for (const { track } of open().flatMap((each) => each.getSenders())) if (track?.kind === "audio") track.enabled = enabled;
-    },
   });
 }

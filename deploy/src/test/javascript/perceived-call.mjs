@@ -2,16 +2,13 @@
 // The script and the guest's BROWSER run in a network namespace whose interface "uplink" leads to that of the process SERVER, where
 // the owner's Chromium runs. The script prints "OK STEP" for each step that passed, and "KILL VICTIM" to ask the test for a failure.
 import { execFileSync } from "node:child_process";
-import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Participant } from "./participant.mjs";
+import { kill, recover } from "./recovery.mjs";
 import { picker } from "./seeded-random.mjs";
 import { until } from "./wait.mjs";
 
-/** A longer wait for sound or for a new picture counts as an interruption. */
-const GAP_MILLIS = 700;
 const [engine, mode, link, server, seed, victims] = process.argv.slice(2);
-const answers = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 const [ann, ben] = await Promise.all([Participant.start("Ann", "chromium", `nsenter --target ${server} --net`), Participant.start("Ben", engine)]);
 const passed = (step) => console.log(`OK ${step}`);
 const status = (person, text) => person.reads(text, ".head .link");
@@ -27,8 +24,8 @@ const setUdpLoss = (percent) => execFileSync("nsenter", ["--target", server, "--
     chain out { type filter hook output priority 0; ${percent ? `oifname guest meta l4proto udp numgen random mod 100 <= ${percent - 1} drop;` : ""} }
   }` });
 
-/** What Ben intends. Only Chromium captures the sound of a screen. */
-const intent = { microphone: true, camera: false, screen: false };
+/** What Ben intends. */
+const intent = { microphone: true, camera: false, screen: false, screenAudio: false };
 
 async function annPerceivesIntent() {
   for (const [source, control] of [["microphone", ".audio"], ["camera", ".video"], ["screen", ".screen"]]) {
@@ -38,7 +35,7 @@ async function annPerceivesIntent() {
   await ann.reads("Ben", ".tile");
   await Promise.all([ben.hears(), ben.sees("Ann")]);
   await Promise.all([intent.camera ? ann.sees("Ben") : ann.doesNotSee("Ben"), intent.screen ? ann.sees("Screen of Ben") : ann.doesNotSee("Screen of Ben")]);
-  await (intent.microphone || (intent.screen && engine === "chromium") ? ann.hears() : ann.hearsNothing());
+  await (intent.microphone || (intent.screen && intent.screenAudio) ? ann.hears() : ann.hearsNothing());
 }
 
 /** Ben joins first, so his browser answers the offer of a mesh call. He uses only relays, so the loss of a node interrupts his media. */
@@ -56,6 +53,7 @@ async function meet() {
 
 const toggle = (source, button) => async () => {
   intent[source] = !intent[source];
+  if (source === "screen") intent.screenAudio = engine === "chromium"; // Firefox captures no sound of a screen.
   await ben.press(button);
 };
 
@@ -80,7 +78,7 @@ const ACTIONS = {
   async "owner mutes, other microphone"() {
     if (!intent.microphone) await ben.press("Microphone");
     await moderate("Mute");
-    intent.microphone = false;
+    intent.microphone = intent.screenAudio = false;
     await ben.reads("", ".controls .audio[aria-pressed=false]");
     if (engine !== "chromium") return; // Firefox has only one fake microphone.
     await ben.press("Devices");
@@ -135,23 +133,7 @@ async function showLoss() {
   passed("loss is shown");
 }
 
-/**
- * Measures the time from a fault until both hear and see each other for good. Media that is still buffered, or that flows
- * until a page replaces its connections, does not count.
- */
-async function recover(fault, cause) {
-  const start = await cause(), senses = () => Promise.all([ann.hears(), ben.hears(), ann.sees("Ben"), ben.sees("Ann")]);
-  let recovered = start;
-  for (let steadySince = Date.now(); Date.now() - steadySince < 2_500;) {
-    const asked = Date.now(), times = await senses(), perceived = Math.max(...times);
-    if (perceived - asked <= GAP_MILLIS) continue;
-    [recovered, steadySince] = [perceived, Date.now()];
-    console.log(`Ann hears, Ben hears, Ann sees and Ben sees after ${times.map((time) => time - start).join(", ")} ms`);
-  }
-  await Promise.all([ann, ben].map((person) => status(person, "Good connection")));
-  console.log(`measured: ${mode}, ${engine}: sound and video were back ${recovered === start ? `within ${GAP_MILLIS}` : recovered - start} ms after ${fault}`);
-  passed(`recovered from ${fault}`);
-}
+const survive = async (fault, cause) => recover(ann, ben, await cause(), `${mode}, ${engine}`, fault);
 
 async function interruptUdp() {
   setUdpLoss(100);
@@ -167,22 +149,15 @@ function changeAddress() {
   return Date.now();
 }
 
-async function kill(victim) {
-  const start = Date.now();
-  console.log(`KILL ${victim.toUpperCase()}`);
-  await answers.next();
-  return start;
-}
-
 try {
   await meet();
   await switchOn();
-  await recover("an outage of UDP", interruptUdp);
-  await recover("a new address", changeAddress);
+  await survive("an outage of UDP", interruptUdp);
+  await survive("a new address", changeAddress);
   await showLoss();
   await followIntent();
   await switchOn();
-  for (const victim of victims.split(",")) await recover(`the loss of ${victim}`, () => kill(victim));
+  for (const victim of victims.split(",")) await survive(`the loss of ${victim}`, () => kill(victim));
   for (const person of [ben, ann]) await person.press("Leave");
   for (const error of [...ann.errors, ...ben.errors]) console.log(`FAILED ${error}`);
 } catch (failure) {

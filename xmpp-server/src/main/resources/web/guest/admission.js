@@ -71,7 +71,7 @@ export async function admitUser(credentials, {user, password, others, token}) {
     return {client, admission: await requestTicket(client, credentials)};
   } catch (failure) {
     client.close();
-    client.revokeToken();
+    if (!credentials.ticket) client.revokeToken();
     throw new JoinError((failure instanceof XmppError && REFUSALS[failure.condition]) || 'service');
   }
 }

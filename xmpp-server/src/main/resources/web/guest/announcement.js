@@ -5,6 +5,7 @@ import {NICK} from './participant.js';
 import {CLIENT, xml} from './xmpp.js';
 
 const ROOM = 'http://jabber.org/protocol/muc';
+const RESEND_SECONDS = 4;
 
 export class Announcement {
   hand = false;
@@ -16,6 +17,7 @@ export class Announcement {
   #own;
   /** The content of the latest presence. */
   #sent = '';
+  #disagreements = 0;
 
   /**
    * @param {string} name
@@ -38,6 +40,17 @@ export class Announcement {
   /** Whether the state differs from the latest presence. */
   get hasChanged() {
     return this.#sent !== JSON.stringify([this.#media(), this.hand]);
+  }
+
+  /**
+   * Compares the state with the bridge's view of it, once per second. A lasting difference means that a presence was lost.
+   * @param {import('./participant.js').Person} echoed
+   */
+  verify({audible, shows, sharesScreen, hand}) {
+    const {audio, video, screen} = this.#media();
+    const agrees = audible === (audio === 'on') && shows === video && sharesScreen === Boolean(screen) && hand > 0 === this.hand;
+    this.#disagreements = agrees ? 0 : this.#disagreements + 1;
+    if (!agrees && this.#disagreements % RESEND_SECONDS === 0) this.refused();
   }
 
   /** Notes that the bridge has refused the latest presence. */

@@ -44,7 +44,7 @@ export class Call extends EventTarget {
   media = null;
   chat = new Chat(this);
   /** The local participant as the bridge describes it. */
-  self = {owner: false, moderator: false, hand: 0};
+  self = readPerson(xml('presence', CLIENT), false);
   locked = false;
   hasWaitingRoom = false;
   /** Whether the local participant is in the waiting room. */
@@ -247,7 +247,7 @@ export class Call extends EventTarget {
     const {client, people, network} = this, joinCount = this.#joinCount;
     this.media?.close();
     this.media = null;
-    if (joined?.getAttribute('muted') === 'true') this.own.setOn('audio', false);
+    if (joined?.getAttribute('muted') === 'true' && this.own.isOn('audio')) this.#mute();
     this.media = createMedia({client, people, network, callJid: this.admission.call, ownJid: this.#ownJid,
       session: joined?.parentElement?.getAttribute('session') ?? '', sources: this.#announcement.sources, track: (source) => this.#announcement.track(source),
       refresh: () => this.#refreshRelays(), changed: () => this.#changed(), measured: (measurement) => this.#report.add(measurement),
@@ -311,6 +311,7 @@ export class Call extends EventTarget {
   }
 
   #tick() {
+    if (this.isSpace && this.#isJoined && !this.isWaiting) this.#announcement.verify(this.self);
     this.#changed();
     if (++this.#ticks % (REPORT_MILLIS / PING_MILLIS) === 0) {
       this.#sendReport();
@@ -432,13 +433,16 @@ export class Call extends EventTarget {
     } else if (name === 'waiting') {
       this.waiting = [...notice.children].map((guest) => ({nickname: guest.getAttribute('nickname') ?? '', name: guest.getAttribute('name') ?? ''}));
     } else if (name === 'muted') {
-      this.own.setOn('audio', false);
-      this.#emit(name);
+      this.#mute();
     } else if (name === 'hand-lowered') {
       this.hand = false;
       this.#emit(name);
     }
     this.#changed();
+  }
+
+  #mute() {
+    if (this.own.silence()) this.#emit('muted');
   }
 
   /** @param {Element} iq */

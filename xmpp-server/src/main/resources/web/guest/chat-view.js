@@ -20,11 +20,12 @@ export class ChatView {
    */
   constructor(chat, signal) {
     this.#chat = chat;
-    this.element = el('div', {class: 'section'}, this.#log,
+    this.element = el('div', {class: 'section chat'}, this.#log,
       el('form', {class: 'compose', onsubmit: (/** @type {SubmitEvent} */ event) => {
         event.preventDefault();
         chat.send(this.#input.value);
         this.#input.value = '';
+        this.#input.focus();
       }}, this.#input, el('button', {class: 'round', 'aria-label': t('join.chat.send'), title: t('join.chat.send')}, icon('send'))));
     chat.addEventListener('message', (event) => this.#show(/** @type {CustomEvent} */ (event).detail), {signal});
   }

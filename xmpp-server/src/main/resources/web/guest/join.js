@@ -20,6 +20,8 @@ const transportPolicy = query.has('relay') ? 'relay' : 'all';
 const REPORTED_CAUSES = ['network', 'relay', 'login', 'bridge', 'media'];
 /** The causes that another network might avoid. */
 const NETWORK_CAUSES = ['network', 'login', 'media'];
+/** The causes after which a reloaded page keeps its admission, because a failover may be in progress. */
+const TRANSIENT_CAUSES = ['login', 'service', 'bridge', 'too-often'];
 /** The causes that are somebody's decision, so that no help is needed. */
 const ENDINGS = ['removed', 'refused', 'revoked', 'replaced', 'ended'];
 /** The causes that are corrected in the form, or after which a retry would be wrong. */
@@ -94,7 +96,7 @@ async function join(earlier) {
   fill(page, el('main', {class: 'call'}, el('span', {}), el('div', {class: 'middle', role: 'status'},
     el('h1', {}, t('join.connecting')), el('p', {}, t('join.connecting.why')))));
   const modules = await loadCallModules().catch(() => null);
-  if (!modules) return showFailure('service', '');
+  if (!modules) return showFailure('service', '', () => location.reload());
   const [{admitGuest, admitUser, JoinError, post}, {Call}, {CallView}] = modules;
   const {id, passcode, secret, name, user, password} = formValues;
   /** @type {Record<string, string>} */
@@ -113,12 +115,17 @@ async function join(earlier) {
   const stop = (failure) => {
     if (!(failure instanceof JoinError)) console.error(failure);
     const {reason, code} = failure instanceof JoinError ? failure : new JoinError('service');
-    const hadEntered = Boolean(view);
+    const isReturning = earlier && !view;
+    if (isReturning && TRANSIENT_CAUSES.includes(reason)) {
+      call?.leave(false);
+      call = null;
+      return showFailure(reason, '', () => join(earlier));
+    }
     leave();
     // The earlier admission has ended, and the form leads to a new one.
-    if (earlier && !hadEntered && reason !== 'removed') return showForm();
+    if (isReturning && reason !== 'removed') return showForm();
     if (caseNumber && REPORTED_CAUSES.includes(reason)) post('/api/join/trouble', {case: caseNumber, cause: reason, ...(code ? {code: String(code)} : {})});
-    showFailure(reason === 'call' && secret ? 'link' : reason, ENDINGS.includes(reason) ? '' : caseNumber);
+    showFailure(reason === 'call' && secret ? 'link' : reason, ENDINGS.includes(reason) ? '' : caseNumber, earlier ? showForm : () => join());
   };
   const admit = () => {
     if (earlier) return admitUser({ticket: earlier.receipt}, {...earlier, token: earlier.password ? undefined : loginToken(earlier.token)});
@@ -147,8 +154,9 @@ async function join(earlier) {
 /**
  * @param {string} cause
  * @param {string} number the case number
+ * @param {() => unknown} again tries again
  */
-function showFailure(cause, number) {
+function showFailure(cause, number, again) {
   const reason = hasText(`join.not.${cause}`) ? cause : 'service', retry = !NO_RETRY.includes(reason);
   own.setPhase('idle');
   if (reason === 'link' || reason === 'revoked') formValues.secret = ''; // The form then asks for the call ID and the passcode.
@@ -156,7 +164,7 @@ function showFailure(cause, number) {
   const checkLink = NETWORK_CAUSES.includes(reason) && relayCheckLink();
   fill(page, pageHeader(policy), el('main', {class: 'failed'},
     el('div', {role: 'alert'}, title, el('p', {class: 'lead'}, t(`join.not.${reason}.why`))),
-    el('div', {class: 'actions'}, retry && el('button', {class: 'button main', type: 'button', onclick: () => join()}, t('join.again')),
+    el('div', {class: 'actions'}, retry && el('button', {class: 'button main', type: 'button', onclick: again}, t('join.again')),
       el('button', {class: retry ? 'button' : 'button main', type: 'button', onclick: showForm}, t('join.back')),
       checkLink),
     number && el('div', {class: 'case'}, el('span', {}, t('join.case'), ' ', el('b', {class: 'mono'}, el('bdi', {}, number))),
@@ -197,7 +205,7 @@ if (interrupted) {
   join(interrupted);
 } else {
   stay.set(null);
-  if (meeting === null && !formValues.signIn) showFailure('link', '');
+  if (meeting === null && !formValues.signIn) showFailure('link', '', showForm);
   else showForm();
   afterPaint(loadCallModules);
 }

@@ -76,6 +76,14 @@ export class LocalMedia extends EventTarget {
     this.#reconcile();
   }
 
+  /** Mutes the microphone and ends the sound of a shared screen, as a moderator's mute does. Returns whether either was on. */
+  silence() {
+    const wasOn = this.isOn('audio') || this.isLive('screen-audio'), screenAudio = this.track('screen-audio');
+    screenAudio?.stop();
+    this.setOn('audio', false);
+    return wasOn;
+  }
+
   /** @param {Kind} kind */
   toggle(kind) {
     this.setOn(kind, !this.isOn(kind));
@@ -135,7 +143,7 @@ export class LocalMedia extends EventTarget {
    */
   track(source) {
     if (source === 'microphone' || source === 'camera') return this.#tracks[kindOf(source)];
-    return this.#screen?.getTracks().find(({kind}) => kind === kindOf(source)) ?? null;
+    return this.#screen?.getTracks().find(({kind, readyState}) => kind === kindOf(source) && readyState === 'live') ?? null;
   }
 
   /**

@@ -4,6 +4,12 @@ import {Peer} from './peer.js';
 
 /** The delays before a failed session is retried. The responder waits longer than the initiator. */
 const INITIATOR_RETRY_MILLIS = 500, RESPONDER_RETRY_MILLIS = 3_000;
+/**
+ * The limit on one participant's requests, as a burst and the interval at which it refills. The answers count against the local
+ * participant's own limit at the bridge, so the costs reflect their size.
+ */
+const BURST = 150, REFILL_MILLIS = 200;
+const COSTS = new Map([['session-initiate', 25], ['transport-replace', 2]]);
 
 /**
  * Implements `CallMedia`. A failure between two participants is retried for that pair only, because a rejoin would interrupt
@@ -12,6 +18,8 @@ const INITIATOR_RETRY_MILLIS = 500, RESPONDER_RETRY_MILLIS = 3_000;
 export class MeshMedia {
   /** The sessions by JID, each with the stay of the participant that it belongs to. @type {Map<string, {peer: Peer, stay: string}>} */
   #sessions = new Map();
+  /** When the allowance of each sender will be complete again. @type {Map<string, number>} */
+  #refilledAt = new Map();
   #context;
 
   /** @param {import('./media-modes.js').MediaContext} context */
@@ -55,6 +63,7 @@ export class MeshMedia {
     const from = iq.getAttribute('from') ?? '', jingle = iq.firstElementChild;
     if (jingle?.namespaceURI !== JINGLE || !people.has(from)) return false;
     const sid = jingle.getAttribute('sid') ?? '', action = jingle.getAttribute('action');
+    if (!this.#admits(from, COSTS.get(action ?? '') ?? 1)) return true;
     let peer = this.remote(from);
     if (action === 'session-initiate' && peer?.sid !== sid) {
       // Both sides initiated at once (XEP-0166 7.2.16); the lower JID wins.
@@ -79,6 +88,20 @@ export class MeshMedia {
     } else {
       peer.handle(jingle);
     }
+    return true;
+  }
+
+  /**
+   * Charges a request to its sender, and returns false if it must be dropped without an answer.
+   * @param {string} jid
+   * @param {number} cost
+   */
+  #admits(jid, cost) {
+    const now = performance.now();
+    for (const [sender, time] of this.#refilledAt) if (time <= now) this.#refilledAt.delete(sender);
+    const refilledAt = (this.#refilledAt.get(jid) ?? now) + cost * REFILL_MILLIS;
+    if (refilledAt - now > BURST * REFILL_MILLIS) return false;
+    this.#refilledAt.set(jid, refilledAt);
     return true;
   }
 

@@ -95,6 +95,8 @@ export class Peer extends EventTarget {
         for (const each of this.connection.getTransceivers()) each.direction = 'sendrecv';
         await updateSenders(this.connection, this.context);
         await this.connection.setLocalDescription();
+        // The bridge would count an answer without a codec against this participant, although the peer has caused it.
+        if (/^m=\w+ 0 /m.test(this.connection.localDescription?.sdp ?? '')) throw new Error('the peer has offered no usable codec');
         this.#request('session-accept', ...this.#description()).catch((error) => this.#fail(error));
       } else if (action === 'session-accept' && !this.connection.remoteDescription) {
         await this.connection.setRemoteDescription({type: 'answer', sdp: toSdp(jingle, false)});

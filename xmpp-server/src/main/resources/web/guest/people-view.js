@@ -10,7 +10,7 @@ import {formatNumber, t} from '../shared/i18n.js';
  * @typedef {import('./call.js').Call} Call
  * @typedef {import('./call.js').Moderation} Moderation
  * @typedef {{nickname: string, name: string}} Target
- * @typedef {Target & {owner: boolean, moderator: boolean, audible: boolean, hand: number, trouble: string}} Row the local participant
+ * @typedef {Target & {owner: boolean, moderator: boolean, audible: boolean, sharesScreen?: boolean, hand: number, trouble: string}} Row the local participant
  *     has no nickname here
  */
 
@@ -67,7 +67,7 @@ export class PeopleView {
     /** @type {Row[]} */
     const rows = [{nickname: '', name, owner: self.owner, moderator: self.moderator, audible: own.isLive('microphone'), hand: placeOf(call, self.hand), trouble: ''},
       ...[...people].map(([jid, person]) => ({nickname: nicknameOf(jid), name: person.name, owner: person.owner, moderator: person.moderator,
-        audible: person.audible, hand: placeOf(call, person.hand), trouble: troubleOf(call, jid)}))];
+        audible: person.audible, sharesScreen: person.sharesScreen, hand: placeOf(call, person.hand), trouble: troubleOf(call, jid)}))];
     rows.sort((one, other) => (one.hand || rows.length + 1) - (other.hand || rows.length + 1));
     fillIfChanged(this.#list, rows, () => rows.map((row) => this.#row(row)));
     fillIfChanged(this.#waiting, waiting, () => (waiting.length ? [el('h3', {}, t('join.waiting-room')),
@@ -82,14 +82,14 @@ export class PeopleView {
 
   /** @param {Row} row */
   #row(row) {
-    const call = this.#call, {nickname, name, owner, moderator, audible, hand, trouble} = row;
+    const call = this.#call, {nickname, name, owner, moderator, audible, sharesScreen, hand, trouble} = row;
     const details = [!nickname && t('join.you'), owner ? t('join.owner') : moderator && t('join.moderator'), trouble].filter(Boolean).join(' · ');
     /** @param {Moderation} action */
     const direct = (action) => control(action, row, () => moderate(call, action, nickname));
     return el('li', {}, ...identity(name, details),
       hand > 0 && el('span', {class: 'raised'}, icon('hand'), el('span', {class: 'unseen'}, t('join.hand.raised')), formatNumber(hand)),
       !audible && el('span', {class: 'silent', role: 'img', 'aria-label': t('join.muted')}, icon('audio-off')),
-      nickname && call.self.moderator && el('div', {class: 'moderation'}, audible && direct('mute'), hand > 0 && direct('lower-hand'),
+      nickname && call.self.moderator && el('div', {class: 'moderation'}, (audible || sharesScreen) && direct('mute'), hand > 0 && direct('lower-hand'),
         call.isExtended && call.self.owner && !owner && direct(moderator ? 'demote' : 'promote'),
         !owner && (call.self.owner || !moderator) && control('remove', row, () => this.#confirmRemoval(row))));
   }

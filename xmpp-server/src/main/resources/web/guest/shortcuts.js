@@ -5,6 +5,8 @@ import {t} from '../shared/i18n.js';
 
 /** @typedef {{key: string, label: string, control: HTMLElement | null}} Shortcut the key presses the control, if that is shown */
 
+const blurControls = () => /** @type {HTMLElement | null} */ (document.querySelector('.controls :focus'))?.blur();
+
 /**
  * @param {Shortcut[]} shortcuts
  * @param {import('./local-media.js').LocalMedia} own holding the space bar opens a muted microphone
@@ -17,10 +19,12 @@ export function listenForShortcuts(shortcuts, own, signal) {
     isTalking = false;
   };
   for (const {key, control} of shortcuts) control?.setAttribute('aria-keyshortcuts', key.toUpperCase());
+  // A button that keeps the focus after a click would take the space bar, and switch a device on for good.
+  addEventListener('click', ({detail}) => detail > 0 && blurControls(), {signal});
   addEventListener('keydown', (event) => {
     const target = /** @type {Element} */ (event.target);
     if (event.ctrlKey || event.metaKey || event.altKey || event.repeat || preferences.get().noShortcuts) return;
-    if (target.closest('input, select, textarea') || document.querySelector('dialog[open]')) return;
+    if (target.closest('input, select, textarea, .chat') || document.querySelector('dialog[open]')) return;
     if (event.key === ' ' && !target.closest('button, a, summary') && !own.isOn('audio')) {
       isTalking = true;
       own.setOn('audio', true);

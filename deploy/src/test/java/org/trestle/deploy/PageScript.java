@@ -15,13 +15,13 @@ import java.util.Map;
  * Runs a Playwright script from {@code src/test/javascript}. The script prints each step that passed, and asks the test
  * for actions that it cannot perform itself. With {@code -Dtrestle.pictures=DIR} it takes screenshots.
  */
-final class PageScript {
+public final class PageScript {
     private static final Path SCRIPTS = Path.of("src/test/javascript").toAbsolutePath();
 
     private PageScript() {}
 
     /** An action that the test performs when the script requests it. */
-    interface Action {
+    public interface Action {
         void run() throws Exception;
     }
 
@@ -41,7 +41,7 @@ final class PageScript {
     }
 
     /** Like the other form, with a command prefix that selects a network namespace. */
-    static List<String> run(
+    public static List<String> run(
             List<String> wrapper,
             String script,
             Map<String, String> environment,

@@ -8,13 +8,19 @@ import static org.trestle.deploy.edge.DmzNetwork.NODES;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.deploy.Await;
+import org.trestle.deploy.PageScript;
+import org.trestle.deploy.Programs;
 import org.trestle.deploy.RelayedCall;
 import org.trestle.deploy.edge.DmzNetwork.Segment;
 import org.trestle.deploy.edge.GuestBrowser.Guest;
@@ -47,6 +53,32 @@ final class EdgeCallsIT extends EdgeScenarios {
     @Test
     void scenario09CallSurvivesAnUnreachableEdge() throws Exception {
         loseEdge("isolating", network::isolate);
+    }
+
+    /** The script records what both guests hear, and prints the recovery time. */
+    @ParameterizedTest
+    @CsvSource({"mesh, chromium", "mesh, firefox", "janus, chromium", "janus, firefox"})
+    void scenario09SoundReturnsAfterACrashedEdge(String media, String browser) throws Exception {
+        Programs.need("chromium", "firefox-esr", "pulseaudio", "parec", "janus");
+        site.useMedia(media);
+        site.console("trestle edge drain dmz2");
+        PageScript.Action undrain = () -> site.console("trestle edge undrain dmz2");
+        List<String> steps = PageScript.run(
+                network.on(DmzNetwork.GUEST),
+                "edge-loss.mjs",
+                Map.of("no_proxy", "*"),
+                Map.of(
+                        "UNDRAIN",
+                        undrain,
+                        "KILL THE EDGE",
+                        () -> site.service("dmz1").kill()),
+                browser,
+                link,
+                insideLink(),
+                network.on(DmzNetwork.OFFICE).stream()
+                        .map(word -> "'" + word.replace("'", "'\\''") + "'")
+                        .collect(Collectors.joining(" ")));
+        assertEquals(List.of("recovered from joining", "recovered from the loss of the edge"), steps);
     }
 
     /** Drains the second edge while the guests join, so that the first one carries both the session and the media. */

@@ -96,7 +96,11 @@ abstract class EdgeScenarios {
             inside = new GuestBrowser(network.on(DmzNetwork.OFFICE), site.directory.resolve("office.log"));
             resources.add(inside);
         }
-        return inside.join(name, link.replace(DmzSite.PUBLIC_NAME, DmzSite.INSIDE_NAME + ":8443"));
+        return inside.join(name, insideLink());
+    }
+
+    String insideLink() {
+        return link.replace(DmzSite.PUBLIC_NAME, DmzSite.INSIDE_NAME + ":8443");
     }
 
     /** Returns the established TCP connections of a host that match a filter of {@code ss}, one per line. */

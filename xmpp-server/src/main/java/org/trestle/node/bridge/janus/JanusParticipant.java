@@ -1,5 +1,6 @@
 package org.trestle.node.bridge.janus;
 
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -8,6 +9,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +37,12 @@ final class JanusParticipant {
      */
     static final int MAX_PUBLISH_REQUESTS = 5;
 
+    /**
+     * How long a screen stays subscribed after its sharing has ended. Each change sends a complete offer to every other
+     * participant, so one participant must not be able to cause changes in quick succession.
+     */
+    static final Duration SCREEN_LINGER = Duration.ofSeconds(10);
+
     private static final Logger log = LoggerFactory.getLogger(JanusParticipant.class);
     private static final List<String> REQUESTS = List.of("publish", "answer", "candidate", "view");
     private static final int MAX_TILE_PIXELS = 9999;
@@ -51,6 +60,8 @@ final class JanusParticipant {
     private int publishRequests;
     private boolean answered;
     private boolean offersScreen;
+    private boolean wasSharing;
+    private @Nullable Future<?> screenEnd;
     private boolean mutedInJanus;
     private boolean closed;
 
@@ -58,6 +69,7 @@ final class JanusParticipant {
         this.room = room;
         this.call = room.call;
         this.participant = participant;
+        this.wasSharing = participant.state().screen();
         this.subscription = new FeedSubscription(room, this);
     }
 
@@ -245,9 +257,28 @@ final class JanusParticipant {
         return sending != null && sending.isConnected();
     }
 
-    /** Returns whether the participant shares a screen beside its camera. Its presence alone does not prove that. */
+    /** Returns whether the others should receive the participant's screen. Its presence alone does not prove that it has one. */
     boolean sharesScreen() {
-        return offersScreen && participant.state().screen();
+        return offersScreen && (participant.state().screen() || wasSharing);
+    }
+
+    /** Applies a change of the participant's presence. */
+    void stateChanged() {
+        enforceMute();
+        if (screenEnd != null && participant.state().screen()) {
+            screenEnd.cancel(false);
+            screenEnd = null;
+        } else if (screenEnd == null && wasSharing && !participant.state().screen()) {
+            screenEnd = room.backend.loop.schedule(this::endScreen, SCREEN_LINGER.toMillis(), TimeUnit.MILLISECONDS);
+        }
+        wasSharing |= participant.state().screen();
+        room.publishersChanged();
+    }
+
+    private void endScreen() {
+        screenEnd = null;
+        wasSharing = false;
+        room.publishersChanged();
     }
 
     void connected(MediaConnection connection) {

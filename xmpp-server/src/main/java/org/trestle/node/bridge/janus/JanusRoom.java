@@ -113,9 +113,7 @@ final class JanusRoom implements CallMedia {
     public void updated(CallParticipant participant) {
         JanusParticipant updated = participants.get(participant.session());
         if (updated != null) {
-            updated.enforceMute();
-            // The participant may have started or stopped sharing a screen.
-            publishersChanged();
+            updated.stateChanged();
         }
     }
 

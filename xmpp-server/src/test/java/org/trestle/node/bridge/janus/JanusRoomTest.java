@@ -48,7 +48,11 @@ final class JanusRoomTest {
         assertEquals(List.of("microphone", "camera"), answeredSources("ann"));
         call.share("ben", true);
         assertEquals(List.of("microphone", "camera", "screen", "screen-audio"), answeredSources("ann"));
-        call.share("ben", false);
+        for (boolean screen : List.of(false, true, false)) {
+            call.share("ben", screen);
+        }
+        assertEquals(2, call.received("ann", "offer").size(), "quick changes cause no offers");
+        call.advance(JanusParticipant.SCREEN_LINGER);
         assertEquals(List.of("microphone", "camera"), answeredSources("ann"));
     }
 

@@ -1,0 +1,33 @@
+// Measures how long a fault interrupts a call between two participants.
+import { createInterface } from "node:readline";
+
+/** A longer wait for sound or for a new picture counts as an interruption. */
+const GAP_MILLIS = 700;
+/** Media has recovered when it has flowed for this long, which is longer than a page needs to detect a stall. */
+const STEADY_MILLIS = 2_500;
+const answers = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
+
+/** Asks the test for an action, and returns the time of the request. */
+export async function request(action) {
+  const start = Date.now();
+  console.log(action);
+  await answers.next();
+  return start;
+}
+
+export const kill = (victim) => request(`KILL ${victim.toUpperCase()}`);
+
+/**
+ * Prints the time from `start` until both hear and see each other for good. Media that is still buffered, or that flows only until a
+ * page replaces its connections, does not count.
+ */
+export async function recover(one, other, start, conditions, fault) {
+  let recovered = start;
+  for (let steadySince = Date.now(); Date.now() - steadySince < STEADY_MILLIS;) {
+    const asked = Date.now(), perceived = Math.max(...await Promise.all([one.hears(), other.hears(), one.sees(other.name), other.sees(one.name)]));
+    if (perceived - asked > GAP_MILLIS) [recovered, steadySince] = [perceived, Date.now()];
+  }
+  await Promise.all([one, other].map((person) => person.reads("Good connection", ".head .link")));
+  console.log(`measured: ${conditions}: sound and video were back ${recovered === start ? `within ${GAP_MILLIS}` : recovered - start} ms after ${fault}`);
+  console.log(`OK recovered from ${fault}`);
+}
