@@ -266,6 +266,9 @@ enum Fault {
             faults.interruptRollback(node);
             faults.finish();
         }
+
+        @Override
+        void end(Environment scene, int node) {}
     },
     RESTORE("takes a backup under writes, which is restored to three new nodes and compared", false) {
         @Override
@@ -274,6 +277,9 @@ enum Fault {
             faults.restoreToNewNodes(node, HistoriesIT.USERS);
             faults.finish();
         }
+
+        @Override
+        void end(Environment scene, int node) {}
     },
     DOUBLE_KILL("is killed, and another one second later; both are started again", false) {
         @Override
