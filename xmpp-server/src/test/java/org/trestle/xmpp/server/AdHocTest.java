@@ -62,7 +62,7 @@ final class AdHocTest {
                 node.store,
                 node.accounts,
                 node.callBridges,
-                new LocalDomains(node.tables, List::of),
+                new LocalDomains(node.tables, () -> List.of(TestCluster.DOMAIN)),
                 new Endpoints(),
                 SessionLimits.DEFAULT,
                 ExtDiscoServiceProvider.NONE,
