@@ -18,8 +18,14 @@ public final class InboundLimiter {
     /** A peer may send this many seconds' worth of its rate at once. */
     private static final int BURST_SECONDS = 4;
 
+    /** For each such period of debt on the total rate, a received byte counts once more against its domain. */
+    private static final long DEBT_STEP_NANOS = Duration.ofMillis(100).toNanos();
+
+    private static final String ALL_DOMAINS = "all";
+
     private final Supplier<FederationPolicy> policy;
     private final Allowance rate;
+    private final Allowance totalRate;
     private final Allowance stored;
 
     /** A limit per domain with a total. Its counts start again when an operator changes either. */
@@ -47,16 +53,24 @@ public final class InboundLimiter {
     public InboundLimiter(Supplier<FederationPolicy> policy, LongSupplier nanos) {
         this.policy = policy;
         this.rate = new Allowance(Duration.ofSeconds(BURST_SECONDS), nanos);
+        this.totalRate = new Allowance(Duration.ofSeconds(BURST_SECONDS), nanos);
         this.stored = new Allowance(Duration.ofDays(1), nanos);
     }
 
-    /** Charges received bytes, and returns how long to stop reading from the peer, in nanoseconds. */
+    /**
+     * Charges received bytes, and returns how long to stop reading from the peer, in nanoseconds. Debt on the total
+     * lowers the rate of every domain until the sum fits, so only the domains that send the most are paused.
+     */
     long received(Principal peer, int bytes) {
-        KeyedRateLimiter limiter = rate.of(
-                (limit(FederationLimit.RATE_KIB) << 10) * BURST_SECONDS,
-                (limit(FederationLimit.TOTAL_RATE_KIB) << 10) * BURST_SECONDS);
-        limiter.charge(peer, bytes);
-        return limiter.delayNanos(peer);
+        long domainBurst = (limit(FederationLimit.RATE_KIB) << 10) * BURST_SECONDS;
+        long totalBurst = (limit(FederationLimit.TOTAL_RATE_KIB) << 10) * BURST_SECONDS;
+        KeyedRateLimiter domains = rate.of(domainBurst, totalBurst);
+        KeyedRateLimiter total = totalRate.of(totalBurst, totalBurst);
+        total.charge(ALL_DOMAINS, bytes);
+        double weight = 1 + (double) total.delayNanos(ALL_DOMAINS) / DEBT_STEP_NANOS;
+        String domain = peer.payers().get(0);
+        domains.charge(domain, (long) (bytes * weight));
+        return domains.delayNanos(domain);
     }
 
     /**
