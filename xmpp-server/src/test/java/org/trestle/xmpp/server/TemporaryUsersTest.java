@@ -58,15 +58,26 @@ final class TemporaryUsersTest extends RoomBudgetFixture {
     }
 
     @Test
-    void togetherTheyUseATenthOfTheOfflineStore() throws Exception {
+    void theyLeaveHalfOfTheirTenthOfTheOfflineStoreToOtherSenders() throws Exception {
         Peer visitor = anonymous();
         for (int i = 0; i < 12; i++) {
             visitor.chat(offlineAccount("user" + i), "x".repeat(60_000));
         }
         cluster.settle();
 
-        assertEquals(8, tables.rows(OFFLINE).size());
+        assertEquals(4, tables.rows(OFFLINE).size());
         assertTrue(refusals(LimitedResource.OFFLINE_ANONYMOUS) > 0);
+
+        BareJid guest = BareJid.of("absent@" + TestCluster.DOMAIN);
+        await(cluster.node(0)
+                .accounts
+                .addGuest(
+                        guest.toString(),
+                        "a-long-password",
+                        cluster.timers.now().plusSeconds(3600)));
+        account("alice").chat(guest, "x".repeat(60_000));
+        cluster.settle();
+        assertEquals(5, tables.rows(OFFLINE).size());
     }
 
     @Test

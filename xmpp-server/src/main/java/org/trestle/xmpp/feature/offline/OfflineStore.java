@@ -22,11 +22,13 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
 
 /**
  * Stores offline messages, one per row. The key is the account, a slash and the message's stanza ID. A message is
@@ -50,9 +52,13 @@ final class OfflineStore {
     /**
      * The size of a stored message.
      *
-     * @param temporary whether the sender or the recipient is an anonymous user or a guest
+     * @param payer whose share of the budget for anonymous users and guests the message uses, or null if it uses none
      */
-    private record Size(int bytes, boolean temporary) {}
+    private record Size(int bytes, @Nullable String payer) {
+        boolean temporary() {
+            return payer != null;
+        }
+    }
 
     private static final InFlight NOTHING = new InFlight(0, 0);
 
@@ -76,6 +82,9 @@ final class OfflineStore {
      * messages that are still being committed.
      */
     private final AtomicLong temporaryBytes = new AtomicLong();
+
+    /** The parts of {@link #temporaryBytes}, by payer. */
+    private final Map<String, Long> temporaryBytesByPayer = new ConcurrentHashMap<>();
 
     private final Predicate<String> isGuest;
     private final Counter stored;
@@ -129,13 +138,42 @@ final class OfflineStore {
     }
 
     private Size size(String account, byte[] value) {
-        return new Size(value.length, OfflineMessage.isRestricted(value) || isGuest.test(account));
+        boolean restricted = OfflineMessage.isRestricted(value);
+        return new Size(value.length, restricted || isGuest.test(account) ? payer(value, restricted) : null);
+    }
+
+    /**
+     * Returns the sender's account, or the registrable domain of a free identity. A stored message does not name the
+     * sender's network, so all anonymous users and guests of this server share their domain's part.
+     */
+    private static String payer(byte[] value, boolean restricted) {
+        OfflineMessage stored = OfflineMessage.decode(value);
+        Jid from = stored == null ? null : stored.message().from();
+        if (from == null) {
+            return Principal.UNKNOWN;
+        }
+        return restricted
+                ? Principal.registrableDomain(from.domain())
+                : from.bare().toString();
+    }
+
+    /** Adds or subtracts a message, and returns what its payer then holds. */
+    private long chargeTemporary(Size size, int sign) {
+        String payer = size.payer();
+        if (payer == null) {
+            return 0;
+        }
+        long charge = sign * temporaryCharge(size);
+        temporaryBytes.addAndGet(charge);
+        Long held =
+                temporaryBytesByPayer.merge(payer, charge, (before, more) -> before + more == 0 ? null : before + more);
+        return held == null ? 0 : held;
     }
 
     private void count(@Nullable Size size, int sign) {
         if (size != null) {
             total.addAndGet((long) sign * size.bytes());
-            temporaryBytes.addAndGet(sign * temporaryCharge(size));
+            chargeTemporary(size, sign);
         }
     }
 
@@ -236,7 +274,9 @@ final class OfflineStore {
 
     private Capacity reserve(Quota quota, Size size) {
         int bytes = size.bytes();
-        long temporary = temporaryBytes.addAndGet(temporaryCharge(size));
+        // A payer may hold as much as was still free, so the largest consumer is refused first.
+        long heldByPayer = chargeTemporary(size, 1);
+        long temporary = temporaryBytes.get() - temporaryCharge(size) + heldByPayer;
         InFlight now = inFlight.compute(quota, (same, before) -> (before == null ? NOTHING : before).plus(1, bytes));
         long allInFlight = inFlightBytes.addAndGet(bytes);
         List<Row> rows = new ArrayList<>(tables.rows(TABLE, quota.account() + '/'));
@@ -263,7 +303,7 @@ final class OfflineStore {
 
     private void release(Quota quota, Size size) {
         int bytes = size.bytes();
-        temporaryBytes.addAndGet(-temporaryCharge(size));
+        chargeTemporary(size, -1);
         inFlightBytes.addAndGet(-bytes);
         inFlight.computeIfPresent(quota, (same, before) -> {
             InFlight rest = before.plus(-1, -bytes);
