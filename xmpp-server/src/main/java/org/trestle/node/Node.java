@@ -2,8 +2,11 @@ package org.trestle.node;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.auth.accounts.Accounts;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.node.cluster.ReadinessMonitor;
 import org.trestle.node.config.NodeConfig;
@@ -24,6 +27,7 @@ final class Node implements AutoCloseable {
 
     private CommandDispatcher commands = new CommandDispatcher(List.of());
     private List<HttpRoute> routes = List.of();
+    private @Nullable Accounts accounts;
     private volatile Runnable renewal = () -> {};
 
     private Node(NodeOptions options) {
@@ -56,6 +60,11 @@ final class Node implements AutoCloseable {
         return routes;
     }
 
+    /** Returns the XMPP accounts of this node. */
+    Accounts accounts() {
+        return Objects.requireNonNull(accounts);
+    }
+
     /** Reloads the certificates, in case they have been renewed. Thread-safe. */
     void renew() {
         renewal.run();
@@ -69,6 +78,7 @@ final class Node implements AutoCloseable {
         AdminInterfaceWiring administration = new AdminInterfaceWiring(options, runtime, access, services, monitoring);
         commands = administration.commands;
         routes = administration.routes;
+        accounts = access.accounts;
         administration.subsystems.forEach(each -> started.add(each.name(), each));
         ReadinessMonitor readiness = new ReadinessMonitor(
                 config,

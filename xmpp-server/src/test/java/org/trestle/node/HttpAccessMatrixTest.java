@@ -16,6 +16,8 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -51,6 +53,7 @@ import org.trestle.node.web.login.TestAdminAccounts;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class HttpAccessMatrixTest {
+    private static final String GUEST = "guest@example.com";
     private static final String ADMIN = "admin@example.com";
 
     /** The restricted paths that the OpenAPI document does not describe. */
@@ -60,8 +63,7 @@ final class HttpAccessMatrixTest {
     private Node node;
     private int requests;
 
-    @BeforeAll
-    void start(@TempDir Path place) throws Exception {
+    static Node startNode(Path place) throws Exception {
         int base = SshConsoleFixture.freePort();
         Path file = Files.writeString(place.resolve("node.conf"), """
                 trestle {
@@ -70,11 +72,20 @@ final class HttpAccessMatrixTest {
                   turn.enabled = false
                 }
                 """.formatted(base, base + 1, base + 2, base + 3));
-        node = startAndAwaitReady(file);
+        return startAndAwaitReady(file);
+    }
+
+    @BeforeAll
+    void start(@TempDir Path place) throws Exception {
+        node = startNode(place);
         run("domain example.com");
         run("user add user@example.com");
         run("user add " + ADMIN + " --admin");
         run("callbridge add cb1");
+        node.accounts()
+                .addGuest(GUEST, "secret", Instant.now().plus(Duration.ofDays(1)))
+                .toCompletableFuture()
+                .get(60, TimeUnit.SECONDS);
         OTHER_PATHS.forEach(path -> methodsByPath.put(path, Set.of("GET")));
         Matcher described = Pattern.compile("\"(/api/v[12]/[^\"]*)\":\\{\"(get|post|put|delete)\"")
                 .matcher(new String(send("GET", "/api/openapi.json").content(), StandardCharsets.UTF_8));
@@ -132,9 +143,10 @@ final class HttpAccessMatrixTest {
         for (String path : paths) {
             for (String method : methodsByPath.get(path)) {
                 assertEquals(401, send(method, path).status().code(), path);
-                int status =
-                        send(method, path, basic("user@example.com")).status().code();
-                assertTrue(status == 401 || status == 403, path + " answers an account with " + status);
+                for (String user : List.of("user@example.com", GUEST)) {
+                    int status = send(method, path, basic(user)).status().code();
+                    assertTrue(status == 401 || status == 403, path + " answers " + user + " with " + status);
+                }
             }
         }
         for (String other :

@@ -1,20 +1,55 @@
 package org.trestle.node;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.trestle.cluster.budget.HandlerPolicy;
 import org.trestle.cluster.budget.HeapPlan;
 import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.PrincipalClass;
+import org.trestle.net.http.HttpRoute;
 import org.trestle.testing.GeneratedPage;
+import org.trestle.xmpp.feature.DeclaredHandler;
 
 /** Generates the limits page from the declarations. */
 final class LimitsPage {
+    /** At least one path of each HTTP route. A route only says whether it serves a given path. */
+    private static final List<String> PATHS = List.of(
+            "/",
+            "/.well-known/acme-challenge/…",
+            "/.well-known/host-meta",
+            "/api/join",
+            "/api/join/identity",
+            "/api/login",
+            "/api/openapi.json",
+            "/api/probe/report",
+            "/api/relays",
+            "/api/relays/report",
+            "/api/v1/…",
+            "/api/v2/…",
+            "/http-bind",
+            "/join",
+            "/metrics",
+            "/upload/…",
+            "/xmpp-websocket",
+            "/health/live",
+            "/health/ready",
+            "/health/member");
+
     private LimitsPage() {}
 
-    static GeneratedPage generate() {
+    static GeneratedPage generate(List<DeclaredHandler> handlers, List<HttpRoute> routes) {
         GeneratedPage page = new GeneratedPage("limits.md", "Limits", """
                 A node charges all work to a *principal*, by what the work costs: a read is charged the data that it loads and the time that
                 it takes, not the size of the request. [Limits by feature](limits-by-feature.md) has the sizes and counts of each feature.
@@ -77,7 +112,91 @@ final class LimitsPage {
                     time(rate.limit().period()),
                     rate.refusal());
         }
+        page.section("Limits without a share per principal").text("""
+                These limits protect accounts from free identities, but do not divide the remainder evenly.
+                """);
+        page.row("Limit", "What free identities can take", "What accounts keep");
+        page.row("`sessions`", "70 % together, and 25 % from one network", "At least 20 %");
+        page.row(
+                "`routing-queues`",
+                "70 % together, or 90 % with queues of at most 64 KiB",
+                "The last 10 %, for recipients with a queue of at most 64 KiB");
+        page.row(
+                "`presence-tracking`",
+                "70 % together, or 90 % with a few recipients per sender",
+                "Their presence is always delivered. The last 10 % records it for a few recipients per sender.");
+        page.row(
+                "`upload-storage`",
+                "Nothing; only registered accounts can upload",
+                "Each account's quota, until the total is reached");
+        page.text("""
+                The seats of a call go to participants in the order of their arrival, so one holder of the link can take them all. Guests with the same link differ
+                only in their network. A limit per network would refuse an office whose people share one address, and would not stop a holder with
+                several addresses. The owner can always enter a full call. The owner then turns on the waiting room, removes the unwanted participants and admits the
+                invited ones; see [Moderate a call](../how-to/spaces.md#moderate-a-call). Use a waiting room from the start if a link is public.
+                """);
+        addRequests(page, handlers, routes);
         return page;
+    }
+
+    private static void addRequests(GeneratedPage page, List<DeclaredHandler> handlers, List<HttpRoute> routes) {
+        page.section("Requests").text("""
+                Each handler declares who may use it and its most expensive resource. Before the handler runs, the node charges that resource's
+                units to the sender's [allowance](#rates). The handler may refuse more senders than its rule does.
+
+                An IQ request is charged to its principal, and an HTTP request to its network. Components are exempt. Messages, presence, the HTTP
+                requests of an authenticated BOSH session, WebSocket upgrades and uploads cost no units; their connections and budgets limit them.
+                """);
+        page.row("Handler", "Open to", "Cost", "Units");
+        Map<List<String>, Set<String>> targets = new TreeMap<>(Comparator.comparing(Object::toString));
+        for (DeclaredHandler handler : handlers) {
+            if (handler instanceof DeclaredHandler.Request request) {
+                String name =
+                        "IQ " + words(request.type()) + " `" + request.name() + "` in `" + request.namespace() + "`";
+                targets.computeIfAbsent(cells(name, handler.policy()), row -> new TreeSet<>())
+                        .add(words(request.scope()));
+            } else if (handler instanceof DeclaredHandler.PreAuthRequest request) {
+                String name = "IQ `" + request.name() + "` in `" + request.namespace() + "`";
+                targets.put(cells(name, handler.policy()), Set.of("before login"));
+            } else if (handler instanceof DeclaredHandler.Service service) {
+                targets.put(cells("Service `" + service.name() + "`", handler.policy()), Set.of());
+            }
+        }
+        Map<HttpRoute, List<String>> paths = new HashMap<>();
+        for (String path : PATHS) {
+            routes.stream()
+                    .filter(route -> route.serves(path))
+                    .findFirst()
+                    .ifPresent(route -> paths.computeIfAbsent(route, first -> new ArrayList<>())
+                            .add("`" + path + "`"));
+        }
+        assertEquals(
+                List.of(),
+                routes.stream().filter(route -> !paths.containsKey(route)).toList(),
+                "add a path of each route to PATHS");
+        paths.forEach((route, served) ->
+                targets.put(cells("HTTP " + String.join(", ", served), route.policy()), Set.of()));
+        targets.forEach((row, scopes) -> page.row(
+                row.get(0) + (scopes.isEmpty() ? "" : " (" + String.join(", ", scopes) + ")"),
+                row.get(1),
+                row.get(2),
+                row.get(3)));
+        page.text("""
+                The parentheses say where the request is sent: to the *server*, to the sender's own *account*, or to another account, of which the sender is a
+                presence *subscriber* or a *stranger*. *Authenticated* includes remote users, *local* excludes them, and *registered* also excludes guests and anonymous users.
+                """);
+    }
+
+    private static List<String> cells(String name, HandlerPolicy policy) {
+        return List.of(
+                name,
+                words(policy.access()),
+                words(policy.cost()),
+                Integer.toString(policy.cost().units()));
+    }
+
+    private static String words(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT).replace('_', ' ');
     }
 
     private static String mebibytes(long bytes) {

@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Usage;
 import org.trestle.node.diagnostics.alarms.Alarm;
@@ -25,6 +26,7 @@ import org.trestle.node.web.api.CommandRoute;
 import org.trestle.node.web.v1.ApiV1Operation;
 import org.trestle.testing.GeneratedPage;
 import org.trestle.turn.relay.RelayCounters;
+import org.trestle.xmpp.server.DeclaredHandlers;
 
 /** Generates the reference pages from the definitions in the code, and fails when a page is out of date. */
 final class ReferencePagesTest {
@@ -58,8 +60,13 @@ final class ReferencePagesTest {
     }
 
     @Test
-    void limits() throws IOException {
-        LimitsPage.generate().verify();
+    void limits(@TempDir Path place) throws Exception {
+        Node node = HttpAccessMatrixTest.startNode(place);
+        try {
+            LimitsPage.generate(DeclaredHandlers.ofAllFeatures(), node.routes()).verify();
+        } finally {
+            node.close();
+        }
     }
 
     @Test

@@ -5,6 +5,11 @@ import java.util.Locale;
 
 /** Every rate that a {@link KeyedRateLimiter} limits, with its default. {@code docs/reference/limits.md} is generated from this list. */
 public enum LimitedRate {
+    REQUEST_UNITS(
+            new RateLimit(300_000, Duration.ofSeconds(30)),
+            "Units of the [requests](#requests) of a principal. Each class of free identities may use four times as many.",
+            "`resource-constraint`, or status 429."),
+
     // Logins and registrations.
     FAILED_LOGINS_PER_NETWORK(
             RateLimit.oneEvery(Duration.ofSeconds(10), 50),

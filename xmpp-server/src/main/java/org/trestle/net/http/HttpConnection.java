@@ -328,12 +328,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
         answering = first;
         cancelDeadline();
-        if (first.isAuthenticated()) {
+        boolean inSession = first.isAuthenticated();
+        if (inSession) {
             peer.ticket().authenticated();
             priority(context, Priority.ANONYMOUS);
         }
         server.counters().count(HttpMetricEvent.REQUEST);
-        server.answer(first, reserve(context, first))
+        server.answer(first, inSession, reserve(context, first))
                 .whenComplete((answer, failed) -> onLoop(context, () -> answered(context, first, answer, failed)));
     }
 

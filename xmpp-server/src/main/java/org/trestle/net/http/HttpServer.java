@@ -20,7 +20,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.RequestCost;
+import org.trestle.cluster.budget.RequestCostLimiter;
 import org.trestle.net.EnumMetricCounters;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.buffer.ConnectionBufferLimiter;
@@ -57,6 +59,7 @@ public final class HttpServer implements SharedPortProtocol {
             new EnumMetricCounters<>(ListenerConnectionLimiter.Event.class);
     private final ListenerConnectionLimiter admission;
     private final BodyMemoryBudget bodyBudget;
+    private final RequestCostLimiter requestCosts;
     private final AtomicInteger unanswered = new AtomicInteger();
     private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
@@ -83,6 +86,11 @@ public final class HttpServer implements SharedPortProtocol {
     }
 
     public HttpServer(Settings settings) {
+        this(settings, new RequestCostLimiter(System::nanoTime));
+    }
+
+    HttpServer(Settings settings, RequestCostLimiter requestCosts) {
+        this.requestCosts = requestCosts;
         this.settings = settings;
         this.bodyBudget = new BodyMemoryBudget(settings.limits().contents());
         this.admission = new ListenerConnectionLimiter(
@@ -187,14 +195,28 @@ public final class HttpServer implements SharedPortProtocol {
         observer = listener;
     }
 
-    /** Calls the route. An exception from the route is returned as a failed stage. */
-    CompletionStage<HttpRouteResponse> answer(PartialHttpRequest incoming, Runnable reserve) {
+    /**
+     * Charges the route's cost to the client's network, and calls the route. An exception from the route is returned as
+     * a failed stage.
+     *
+     * @param inSession whether the request belongs to an authenticated BOSH session, whose stanzas are charged instead
+     */
+    CompletionStage<HttpRouteResponse> answer(PartialHttpRequest incoming, boolean inSession, Runnable reserve) {
         unanswered.incrementAndGet();
         CompletionStage<HttpRouteResponse> answer;
         try {
             HttpRequest request = incoming.takeRequest(reserve);
             observer.accept(request);
-            answer = incoming.route().answer(request);
+            HttpRoute route = incoming.route();
+            if (inSession
+                    || requestCosts.tryCharge(
+                            Principal.unauthenticated(request.peer().network()),
+                            route.policy().cost())) {
+                answer = route.answer(request);
+            } else {
+                counters.count(HttpMetricEvent.REFUSED);
+                answer = HttpRoute.now(route.refusal(HttpResponseStatus.TOO_MANY_REQUESTS, RequestCostLimiter.REFUSAL));
+            }
         } catch (RuntimeException failure) {
             answer = CompletableFuture.failedFuture(failure);
         }

@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCostLimiter;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
@@ -49,6 +50,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     private final Supplier<List<String>> components;
     private final Product product;
     private final IqDispatcher requests;
+    private final RequestCostLimiter requestCosts;
     private final AccessGuard guard;
     private final List<DeclaredHandler> declared = new ArrayList<>();
     private @Nullable PresenceRules rules;
@@ -83,7 +85,8 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
         this.components = components;
         this.product = product;
         this.requests = new IqDispatcher(router);
-        this.guard = new AccessGuard(featureServices.priorities());
+        this.requestCosts = new RequestCostLimiter(featureServices.timers()::nanos);
+        this.guard = new AccessGuard(featureServices, requestCosts, services::serves);
         for (Feature feature : features) {
             feature.install(this);
         }
@@ -152,13 +155,18 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
             IqHandler handler) {
         declared.add(new DeclaredHandler.Request(type, name, namespace, scope, policy));
         requests.add(type, name, namespace, scope, request -> {
-            StanzaError refusal = guard.refusal(policy.access(), request.iq());
+            StanzaError refusal = guard.refusal(policy, request.iq());
             if (refusal == null) {
                 handler.handle(request);
             } else {
                 request.refuse(refusal);
             }
         });
+    }
+
+    /** Returns the limiter to which the requests for all stanza handlers are charged. */
+    public RequestCostLimiter requestCosts() {
+        return requestCosts;
     }
 
     /** Returns all registered stanza handlers with their policies. */
@@ -224,7 +232,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     @Override
     public void preAuthIq(String name, String namespace, HandlerPolicy policy, PreAuthIqHandler handler) {
         declared.add(new DeclaredHandler.PreAuthRequest(name, namespace, policy));
-        offers.preAuthIq(name, namespace, handler);
+        offers.preAuthIq(name, namespace, guard.charging(policy.cost(), handler));
     }
 
     @Override
@@ -361,7 +369,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     @Override
     public void serve(String name, HandlerPolicy policy, ServiceDomainStanzaHandler service) {
         declared.add(new DeclaredHandler.Service(name, policy));
-        services.add(new GuardedService(service, policy.access(), guard, router));
+        services.add(new GuardedService(service, policy, guard, router));
     }
 
     @Override

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.feature;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
 import org.trestle.cluster.budget.PrincipalClass;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -11,8 +11,8 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 
-/** A service that receives only the stanzas of senders that its {@link AccessRule} admits. */
-record GuardedService(ServiceDomainStanzaHandler service, AccessRule rule, AccessGuard guard, StanzaRouter router)
+/** A service that receives only the stanzas that its {@link HandlerPolicy} admits. */
+record GuardedService(ServiceDomainStanzaHandler service, HandlerPolicy policy, AccessGuard guard, StanzaRouter router)
         implements ServiceDomainStanzaHandler {
     @Override
     public boolean serves(String domain) {
@@ -21,12 +21,12 @@ record GuardedService(ServiceDomainStanzaHandler service, AccessRule rule, Acces
 
     @Override
     public boolean federates(String domain) {
-        return rule.admits(PrincipalClass.REMOTE) && service.federates(domain);
+        return policy.access().admits(PrincipalClass.REMOTE) && service.federates(domain);
     }
 
     @Override
     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
-        StanzaError refusal = guard.refusal(rule, stanza);
+        StanzaError refusal = guard.refusal(policy, stanza);
         if (refusal == null) {
             service.handle(stanza, to, source);
             return;

@@ -363,4 +363,8 @@ public final class XmppServer {
                     core.closeRouter(nodeStopping);
                 });
     }
+
+    RoutingAndSessionWiring core() {
+        return core;
+    }
 }

@@ -21,9 +21,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.RequestCost;
+import org.trestle.cluster.budget.RequestCostLimiter;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.NettyTransportSelector;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
@@ -40,13 +44,16 @@ final class ForwardedTest {
     private final EventLoopGroup loops = NettyTransportSelector.group(1, "forwarded-test");
     private final Predicate<InetAddress> proxies =
             address -> address.isLoopbackAddress() || address.getHostAddress().equals("192.0.2.9");
-    private final HttpServer server = new HttpServer(new HttpServer.Settings(
-            List.of(new Echo()),
-            () -> {
-                throw new IllegalStateException("this test does not use TLS");
-            },
-            proxies,
-            HttpLimits.DEFAULT));
+    private final RequestCostLimiter costs = new RequestCostLimiter(() -> 0);
+    private final HttpServer server = new HttpServer(
+            new HttpServer.Settings(
+                    List.of(new Echo()),
+                    () -> {
+                        throw new IllegalStateException("this test does not use TLS");
+                    },
+                    proxies,
+                    HttpLimits.DEFAULT),
+            costs);
     private final SharedPort port = SharedPort.open(
                     loops,
                     new InetSocketAddress("127.0.0.1", 0),
@@ -115,6 +122,19 @@ final class ForwardedTest {
     void ignoresHeadersOfClientBehindBalancer() throws Exception {
         assertEquals("203.0.113.7 true", get(proxyHeader("203.0.113.7", TLS_FIELDS), FORGED));
         assertEquals("127.0.0.5 true", get(proxyHeader("127.0.0.5", TLS_FIELDS), FORGED));
+    }
+
+    @Test
+    void chargesTheCostOfARouteToTheClientsNetwork() throws Exception {
+        for (long unit = 1; unit < LimitedRate.REQUEST_UNITS.limit().burst(); unit++) {
+            costs.tryCharge(
+                    Principal.unauthenticated(ConnectionPeer.direct(new InetSocketAddress("203.0.113.7", 1))
+                            .network()),
+                    RequestCost.MEMORY);
+        }
+        assertEquals("203.0.113.7 true", get(proxyHeader("203.0.113.7", TLS_FIELDS), ""));
+        assertEquals("429", get(proxyHeader("203.0.113.7", TLS_FIELDS), ""));
+        assertEquals("203.0.113.8 true", get(proxyHeader("203.0.113.8", TLS_FIELDS), ""));
     }
 
     @Test

@@ -8,6 +8,7 @@ import static org.trestle.xmpp.server.FederatedNetwork.await;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -17,17 +18,24 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.PrincipalClass;
+import org.trestle.cluster.budget.RequestCostLimiter;
 import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
 import org.trestle.xmpp.feature.DeclaredHandler;
 import org.trestle.xmpp.feature.DiscoInfo;
+import org.trestle.xmpp.feature.FeatureDispatcher;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.DeviceNames;
 import org.trestle.xmpp.xml.Element;
@@ -37,6 +45,7 @@ import org.trestle.xmpp.xml.Element;
  * cases are generated from the declarations, so a new handler is covered as soon as it is registered.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class StanzaAccessMatrixTest {
     private static final String DOMAIN = TestCluster.DOMAIN;
     private static final String GUARD_TEXTS =
@@ -105,6 +114,50 @@ final class StanzaAccessMatrixTest {
                 .flatMap(handler -> Stream.of(PrincipalClass.values())
                         .filter(type -> canAddress(handler, type))
                         .map(type -> DynamicTest.dynamicTest(type + " " + handler, () -> check(handler, type))));
+    }
+
+    /** Runs last, because it leaves the senders with an hour of debt. */
+    @TestFactory
+    @Order(Integer.MAX_VALUE)
+    Stream<DynamicTest> everyHandlerRefusesAPrincipalThatHasUsedItsAllowance() throws Exception {
+        FeatureDispatcher features = site.servers.get(0).core().features();
+        List<Principal> principals = new ArrayList<>();
+        senders.values().forEach(sender -> principals.add(features.services().principalOf(Jid.of(sender.address()))));
+        for (Principal principal : principals) {
+            for (String payer : principal.payers()) {
+                features.requestCosts()
+                        .allowances()
+                        .charge(payer, 120 * LimitedRate.REQUEST_UNITS.limit().burst());
+            }
+        }
+        String ping = "<iq type='get' id='p' to='" + DOMAIN + "'><ping xmlns='urn:xmpp:ping'/></iq>";
+        String pong = site.client(0, "stranger")
+                .send(ping)
+                .until("<iq[^>]* id='p'[^>]*>")
+                .group();
+        assertTrue(pong.contains("type='result'"), "another account on the same network is served: " + pong);
+        // The services of Jitsi Meet have no address, because this cluster has not enabled them.
+        return handlers.stream()
+                .filter(handler -> !(handler instanceof DeclaredHandler.Service service)
+                        || features.isServiceDomain(service.name() + "." + DOMAIN))
+                .flatMap(handler -> Stream.of(PrincipalClass.values())
+                        .filter(type -> canAddress(handler, type)
+                                && handler.policy().access().admits(type))
+                        .map(type -> DynamicTest.dynamicTest(type + " " + handler, () -> checkRefusal(handler, type))));
+    }
+
+    private void checkRefusal(DeclaredHandler handler, PrincipalClass type) throws IOException {
+        Sender sender = senders.get(type);
+        if (type == PrincipalClass.UNAUTHENTICATED) {
+            sender = new Sender(new Wire(site.servers.get(0).clients().get(0)), "", null, false);
+            sender.wire().send(OPEN).until("</stream:features>");
+        }
+        String reply =
+                sender.wire().send(request(handler, sender)).until(reply()).group();
+        if (type == PrincipalClass.REMOTE && reply.matches("(?s).*<(service-unavailable|remote-server-not-found).*")) {
+            return; // Federation has refused the request before it could reach the handler.
+        }
+        assertEquals(type != PrincipalClass.COMPONENT, reply.contains(RequestCostLimiter.REFUSAL), reply);
     }
 
     private boolean canAddress(DeclaredHandler handler, PrincipalClass type) {

@@ -1,0 +1,28 @@
+package org.trestle.cluster.budget;
+
+import java.util.function.LongSupplier;
+
+/** Charges the declared {@link RequestCost} of each request to its principal. Thread-safe. */
+public final class RequestCostLimiter {
+    /** The text of the error for a request that is refused. */
+    public static final String REFUSAL = "too many requests from your account or network; retry in a few seconds";
+
+    private static final int CLASS_TOTAL_FACTOR = 4;
+
+    private final KeyedRateLimiter units;
+
+    public RequestCostLimiter(LongSupplier nanoTime) {
+        units = new KeyedRateLimiter(LimitedRate.REQUEST_UNITS, nanoTime)
+                .withClassTotal(LimitedRate.REQUEST_UNITS.limit().times(CLASS_TOTAL_FACTOR));
+    }
+
+    /** Returns false, and charges nothing, if the request must be refused. Components act for many users and are exempt. */
+    public boolean tryCharge(Principal principal, RequestCost cost) {
+        return principal.type() == PrincipalClass.COMPONENT || units.tryAcquire(principal, cost.units());
+    }
+
+    /** Returns the buckets, whose keys are the {@linkplain Principal#payers payers}. */
+    public KeyedRateLimiter allowances() {
+        return units;
+    }
+}

@@ -1,0 +1,20 @@
+package org.trestle.xmpp.server;
+
+import java.util.List;
+import org.trestle.xmpp.feature.DeclaredHandler;
+
+/** Gives the reference pages the stanza handlers that the features register. */
+public final class DeclaredHandlers {
+    private DeclaredHandlers() {}
+
+    public static List<DeclaredHandler> ofAllFeatures() throws Exception {
+        try (FederatedNetwork network = new FederatedNetwork()) {
+            return network.site(TestCluster.DOMAIN, 1)
+                    .cluster
+                    .node(0)
+                    .core
+                    .features()
+                    .declaredHandlers();
+        }
+    }
+}
