@@ -13,6 +13,9 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -207,7 +210,12 @@ final class StanzaAccessMatrixTest {
     void noHandlerServesARevokedSession(Revocation revocation) throws Exception {
         try (Wire wire = site.client(0, "alice")) {
             Sender alice = new Sender(wire, Revocation.ALICE + "/r", Revocation.ALICE, true);
+            Executor loop = Objects.requireNonNull(
+                            site.servers.get(0).core().features().services().localSession(Jid.of(alice.address())))
+                    .loop();
             revocation.apply(accounts, DeviceNames.ofResource(Revocation.ALICE, "r"));
+            // The session ends in a task on its event loop, which may read input before it runs that task.
+            await(CompletableFuture.runAsync(() -> {}, loop));
             StringBuilder requests = new StringBuilder();
             handlers.forEach(handler -> requests.append(request(handler, alice)));
             String output = wire.send(requests + "</stream:stream>")
