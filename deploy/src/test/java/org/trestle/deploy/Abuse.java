@@ -20,6 +20,7 @@ enum Abuse {
     OFFLINE_MESSAGES(Abuse::fillOfflineStore, ANONYMOUS, GUEST),
     INCOMPLETE_STANZAS(Abuse::holdIncompleteStanzas, ANONYMOUS, GUEST, ACCOUNT),
     LARGE_READS(FeatureAbuses::readLargeItems, ANONYMOUS, GUEST, ACCOUNT),
+    LARGE_READS_BY_LINK(FeatureAbuses::readLargeItems, Identity.LINK_GUEST),
     ARCHIVE_QUERIES(FeatureAbuses::queryArchives, ANONYMOUS, GUEST, ACCOUNT),
     LARGE_PROFILE(FeatureAbuses::fillProfile, ACCOUNT),
     ACCOUNT_DATA(FeatureAbuses::growAccountData, ACCOUNT),

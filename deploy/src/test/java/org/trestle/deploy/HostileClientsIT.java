@@ -22,6 +22,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -47,6 +48,8 @@ final class HostileClientsIT {
     private static final int CONCURRENT_VISITORS = MAX_SLOWDOWN == 0 ? 4 : 1;
     private static final Duration VISIT = Duration.ofSeconds(ROUNDS == 0 ? 12 : 25);
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
+    private static final String LINK_CALL_ID = "770000031";
+    private static final int LINK_GUESTS = 40;
     private static final int MAX_LOG_LINES_PER_ROUND = 1_000;
 
     /** Covers what the bystanders leave behind, such as the history of their room and the time of their last login. */
@@ -57,6 +60,7 @@ final class HostileClientsIT {
 
     private final TestResources closing = new TestResources();
     private final ExecutorService threads = Executors.newFixedThreadPool(CONCURRENT_VISITORS);
+    private final List<HostileVisitor.LinkGuest> linkGuests = new ArrayList<>();
     private TestCluster cluster;
 
     private record Visit(Abuse abuse, Identity identity, long seed) {}
@@ -86,6 +90,7 @@ final class HostileClientsIT {
         List<Integer> linesBefore =
                 cluster.nodes().stream().map(node -> node.logged("").size()).toList();
         addHostileUsers();
+        addLinkGuests();
 
         List<Future<?>> visits = new ArrayList<>();
         plan().forEach(visit -> visits.add(threads.submit(() -> run(visit, features.downloadPath()))));
@@ -126,6 +131,7 @@ final class HostileClientsIT {
         // An account keeps its data until it is deleted. Guests expire, which deleting them anticipates.
         HostileVisitor.ACCOUNTS.forEach(this::deleteUser);
         HostileVisitor.GUESTS.forEach(this::deleteUser);
+        cluster.node(1).command("space", "set", LINK_CALL_ID, "--new-link");
         awaitBaseline(budgetsBefore, heapsBefore);
         for (int i = 0; i < cluster.nodes().size(); i++) {
             NodeProcess node = cluster.nodes().get(i);
@@ -174,6 +180,7 @@ final class HostileClientsIT {
         BridgeProcess bridge = closing.add(new BridgeProcess(first, "calls", "trestle.bridge.media = mesh", List.of()));
         bridge.start();
         first.command("space", "add", "Visitors", "--call-id", FeatureAbuses.CALL_ID);
+        first.command("space", "add", "Link", "--call-id", LINK_CALL_ID);
         ServerSocket silent = closing.add(new ServerSocket(0, 1024, InetAddress.getByName("127.0.0.1")));
         first.command(
                 "xmpp",
@@ -189,7 +196,7 @@ final class HostileClientsIT {
         return features;
     }
 
-    /** Guests are accounts with an expiry time, which only XEP-0133 creates. */
+    /** These guests belong to no space. They are accounts with an expiry time, which XEP-0133 creates. */
     private void addHostileUsers() throws IOException {
         HostileVisitor.ACCOUNTS.forEach(name -> cluster.addUser(name, HostileVisitor.PASSWORD));
         try (RawClient admin = RawClient.tls(cluster.node(1), "127.0.0.1")) {
@@ -207,6 +214,32 @@ final class HostileClientsIT {
                 assertEquals("completed", RawClient.attribute(admin.await("(?s)<iq.*?</iq>"), "status"));
             }
         }
+    }
+
+    /** Obtains many guest accounts with one join link. Replacing the link deletes them. */
+    private void addLinkGuests() throws IOException {
+        NodeProcess node = cluster.node(1);
+        String secret = find("secret=([\\w.~-]+)", node.command("space", "show", LINK_CALL_ID));
+        WebApi api = new WebApi(node, Bystanders.OPERATOR, Bystanders.OPERATOR_PASSWORD);
+        for (int i = 0; i < LINK_GUESTS; i++) {
+            String admission = api.post(
+                    "/api/join", "application/x-www-form-urlencoded", "call=" + LINK_CALL_ID + "&secret=" + secret);
+            linkGuests.add(new HostileVisitor.LinkGuest(
+                    find("\"user\":\"([^@\"]+)", admission), find("\"password\":\"([^\"]+)", admission)));
+        }
+        // Visitors ignore refusals, so they would not notice credentials that never work.
+        try (RawClient guest = RawClient.tls(node, "127.0.0.1")) {
+            guest.login(
+                    TestCluster.DOMAIN,
+                    linkGuests.get(0).name(),
+                    linkGuests.get(0).password());
+        }
+    }
+
+    private static String find(String regex, String text) {
+        Matcher matcher = Pattern.compile(regex).matcher(text);
+        assertTrue(matcher.find(), text);
+        return matcher.group(1);
     }
 
     private static String field(String name, String value) {
@@ -233,7 +266,8 @@ final class HostileClientsIT {
 
     /** The visitor holds its connections for the whole duration of the visit, even if it finishes early. */
     private void run(Visit visit, String downloadPath) {
-        HostileVisitor visitor = new HostileVisitor(visit.identity(), cluster.nodes(), downloadPath, visit.seed());
+        HostileVisitor visitor =
+                new HostileVisitor(visit.identity(), cluster.nodes(), downloadPath, linkGuests, visit.seed());
         CompletableFuture<Void> end = CompletableFuture.runAsync(
                 visitor::close,
                 CompletableFuture.delayedExecutor(VISIT.toMillis(), TimeUnit.MILLISECONDS, Runnable::run));

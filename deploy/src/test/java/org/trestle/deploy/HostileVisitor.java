@@ -19,8 +19,12 @@ final class HostileVisitor implements AutoCloseable {
         UNAUTHENTICATED,
         ANONYMOUS,
         GUEST,
+        /** A guest whose account was created with a join link. */
+        LINK_GUEST,
         ACCOUNT
     }
+
+    record LinkGuest(String name, String password) {}
 
     /** One step of an abuse. The node may refuse it by any means, including closing the connection. */
     @FunctionalInterface
@@ -34,12 +38,15 @@ final class HostileVisitor implements AutoCloseable {
     private final NodeProcess target;
     private final String network;
     private final String downloadPath;
+    private final List<LinkGuest> linkGuests;
     private final Queue<RawClient> connections = new ConcurrentLinkedQueue<>();
     private final AtomicInteger completedSteps = new AtomicInteger();
     private volatile boolean closed;
     private int addresses = 40;
 
-    HostileVisitor(Identity identity, List<NodeProcess> nodes, String downloadPath, long seed) {
+    HostileVisitor(
+            Identity identity, List<NodeProcess> nodes, String downloadPath, List<LinkGuest> linkGuests, long seed) {
+        this.linkGuests = linkGuests;
         this.downloadPath = downloadPath;
         this.identity = identity;
         this.nodes = nodes;
@@ -114,6 +121,10 @@ final class HostileVisitor implements AutoCloseable {
         switch (identity) {
             case ANONYMOUS -> client.login(ANONYMOUS_DOMAIN, null, "");
             case GUEST -> client.login(TestCluster.DOMAIN, pick(GUESTS), PASSWORD);
+            case LINK_GUEST -> {
+                LinkGuest guest = pick(linkGuests);
+                client.login(TestCluster.DOMAIN, guest.name(), guest.password());
+            }
             case ACCOUNT -> client.login(TestCluster.DOMAIN, pick(ACCOUNTS), PASSWORD);
             case UNAUTHENTICATED -> throw new IllegalStateException("this visitor has no credentials");
         }
