@@ -47,7 +47,7 @@ final class AtomixLog implements ReplicatedLog {
     private final Timers timers;
     private final MemberId self;
     private final Set<Consumer<LogStatus>> listeners = new CopyOnWriteArraySet<>();
-    private final Set<Thread> threads = new CopyOnWriteArraySet<>();
+    private final ExecutorThreads threads = new ExecutorThreads();
     private final AppliedIndex applied = new AppliedIndex();
     private final ElectionBackoff backoff;
     private final QuorumContactTracker clock;
@@ -198,9 +198,9 @@ final class AtomixLog implements ReplicatedLog {
 
     CompletableFuture<Void> start(Start start) {
         CompletableFuture<Void> started = new CompletableFuture<>();
-        raft.getServiceManager().executor().execute(() -> threads.add(Thread.currentThread()));
+        threads.add(raft.getServiceManager().executor());
+        threads.add(raft.getThreadContext());
         raft.getThreadContext().execute(() -> {
-            threads.add(Thread.currentThread());
             Configuration newest = settings.directory().found().configuration();
             if (newest != null) {
                 raft.getCluster().configure(newest);
@@ -440,7 +440,7 @@ final class AtomixLog implements ReplicatedLog {
 
     @Override
     public List<Thread> diskThreads() {
-        return List.copyOf(threads);
+        return threads.list();
     }
 
     Path directory() {
