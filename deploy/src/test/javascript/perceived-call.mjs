@@ -1,10 +1,10 @@
 // What an owner and a guest hear and see, for PerceivedCallsIT. Usage: node perceived-call.mjs BROWSER MODE LINK SERVER SEED VICTIMS.
 // The script and the guest's BROWSER run in a network namespace whose interface "uplink" leads to that of the process SERVER, where
-// the owner's Chromium runs. The script prints "OK STEP" for each step that passed, and "KILL VICTIM" to ask the test for a failure.
+// the owner's Chromium runs. The script prints "OK STEP" for each step that passed, and a line in capitals to ask the test for an action.
 import { execFileSync } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Participant } from "./participant.mjs";
-import { kill, recover } from "./recovery.mjs";
+import { kill, recover, request } from "./recovery.mjs";
 import { picker } from "./seeded-random.mjs";
 import { until } from "./wait.mjs";
 
@@ -157,6 +157,7 @@ try {
   await showLoss();
   await followIntent();
   await switchOn();
+  await request("START A SPARE BRIDGE");
   for (const victim of victims.split(",")) await survive(`the loss of ${victim}`, () => kill(victim));
   for (const person of [ben, ann]) await person.press("Leave");
   for (const error of [...ann.errors, ...ben.errors]) console.log(`FAILED ${error}`);

@@ -3,7 +3,7 @@ import {ConnectionMonitor, totalOf} from './connection-monitor.js';
 import {candidate, candidates, JINGLE, applyIceRestart, isIceRestart, toJingle, toSdp, transports} from './jingle.js';
 import {kindOf, SOURCES} from './local-media.js';
 import {QualityRating} from './quality.js';
-import {addSource, updateSenders} from './senders.js';
+import {addSource, setEncoding, updateSenders} from './senders.js';
 import {xml} from './xmpp.js';
 
 /** The total outgoing video bitrate in bits per second, which most uplinks can carry. */
@@ -13,7 +13,7 @@ const STALL_MILLIS = 500;
 /** A peer whose audio has ended this long before the silence has no microphone, and may have nothing to send. */
 const NO_MICROPHONE_MILLIS = 3_000;
 /** The time that an ICE restart gets to succeed. It grows with each attempt, and after the last one the session has failed. */
-const RESTART_MILLIS = [1_500, 3_000, 6_000];
+const RESTART_MILLIS = [3_000, 4_000, 6_000];
 /** The interval at which an unanswered ICE restart is sent again. */
 const RETRY_MILLIS = 750;
 /** A session that is not established within this time has failed. Browsers would wait much longer. */
@@ -30,6 +30,10 @@ export class Peer extends EventTarget {
   #monitor = new ConnectionMonitor();
   #rating = new QualityRating();
   #queue = Promise.resolve();
+  /** The changes of the senders. They do not wait in the other queue, which is blocked while the server is unreachable. */
+  #senderQueue = Promise.resolve();
+  /** Whether video was lost since the senders were last updated. */
+  #needsKeyFrame = false;
   /** @type {RTCIceCandidateInit[]} */
   #earlyCandidates = [];
   #createdAt = performance.now();
@@ -125,19 +129,20 @@ export class Peer extends EventTarget {
    * @param {number} peerCount the number of sessions that share the uplink
    */
   update(peerCount) {
-    // This does not wait in the queue, which is blocked while the server is unreachable.
-    updateSenders(this.connection, this.context).then(async () => {
+    this.#senderQueue = this.#senderQueue.then(async () => {
+      await updateSenders(this.connection, this.context);
+      const needsKeyFrame = this.#needsKeyFrame && this.state === 'connected';
+      if (needsKeyFrame) this.#needsKeyFrame = false;
       const videos = this.connection.getSenders().filter(({track}) => track?.kind === 'video');
       for (const sender of videos) {
-        const parameters = sender.getParameters(), [encoding] = parameters.encodings ?? [];
-        if (!encoding) continue;
+        // An encoder starts again with a key frame. The receiver would take up to three seconds to ask for one.
+        if (needsKeyFrame) await setEncoding(sender, {active: false});
         // A shared screen must stay legible, so it keeps its size and gets most of the bitrate.
         const isScreen = sender.track?.contentHint === 'detail', share = videos.length < 2 ? 1 : isScreen ? 0.75 : 0.25;
-        encoding.maxBitrate = Math.round((UPLINK_BITS_PER_SECOND * share) / peerCount);
-        encoding.scaleResolutionDownBy = !isScreen && (peerCount > 2 || videos.length > 1) ? 2 : 1;
-        await sender.setParameters(parameters);
+        await setEncoding(sender, {active: true, maxBitrate: Math.round((UPLINK_BITS_PER_SECOND * share) / peerCount),
+          scaleResolutionDownBy: !isScreen && (peerCount > 2 || videos.length > 1) ? 2 : 1});
       }
-    }).catch(() => undefined); // The connection is closing, or a later update has overtaken this one.
+    }).catch(() => undefined); // The connection is closing.
   }
 
   loudness() {
@@ -153,6 +158,7 @@ export class Peer extends EventTarget {
       this.#restarts = 0;
       this.#setState('connected');
     } else if (this.state !== 'connecting') {
+      this.#needsKeyFrame = true;
       this.#setState('reconnecting');
       this.#restartIce();
     } else if (performance.now() - this.#createdAt > CONNECT_LIMIT_MILLIS) {

@@ -27,3 +27,15 @@ export async function updateSenders(connection, {sources, track}) {
     return sender.track === wanted || sender.replaceTrack(wanted);
   }));
 }
+
+/**
+ * Changes the only encoding of a sender, once that is negotiated.
+ * @param {RTCRtpSender} sender
+ * @param {RTCRtpEncodingParameters} changes
+ */
+export async function setEncoding(sender, changes) {
+  const parameters = sender.getParameters();
+  if (!parameters.encodings?.length) return;
+  Object.assign(parameters.encodings[0], changes);
+  await sender.setParameters(parameters);
+}

@@ -131,19 +131,22 @@ final class PerceivedCallsIT {
     @CsvSource({"mesh, chromium, 1", "mesh, firefox, 2", "janus, chromium, 3", "janus, firefox, 4"})
     void peopleAreHeardAndSeenWhenTheyIntendToBe(String mode, String browser, int seed) throws Exception {
         NodeProcess first = cluster.node(1);
-        try (BridgeProcess bridge =
-                new BridgeProcess(first, mode + seed, "trestle.bridge.media = " + mode, server.wrapper())) {
+        String options = "trestle.bridge.media = " + mode;
+        try (BridgeProcess bridge = new BridgeProcess(first, mode + seed, options, server.wrapper());
+                BridgeProcess spare = new BridgeProcess(first, "spare" + seed, options, server.wrapper())) {
             bridge.start();
             String link = addSpace(browser + " " + mode, "100" + seed);
             bridge.awaitReady();
             Map<String, PageScript.Action> kills = Map.of(
                     "KILL JANUS",
                     () -> assertTrue(bridge.janus().destroyForcibly()),
-                    "KILL THE BRIDGE",
+                    "START A SPARE BRIDGE",
                     () -> {
-                        bridge.kill();
-                        bridge.start();
+                        spare.start();
+                        spare.awaitReady();
                     },
+                    "KILL THE BRIDGE",
+                    bridge::kill,
                     "KILL A NODE",
                     first::kill);
             List<String> victims =
