@@ -97,11 +97,10 @@ final class ArchiveShipper {
      * Finds records in PostgreSQL that exceed the retention period or their archive's quota, and commits deletions for
      * them through the Raft log. Returns whether there were any.
      */
-    boolean enforceLimits(PostgresDatabase database, Instant now) throws SQLException {
+    boolean enforceLimits(PostgresDatabase database) throws SQLException {
+        Instant now = await(store.expiryTime());
         StoreLimits limits = store.limits();
-        long before = limits.retentionDays() == 0
-                ? 0
-                : now.minus(Duration.ofDays(limits.retentionDays())).toEpochMilli();
+        long before = limits.retentionStart(now);
         List<StoreOperation> deletions = database.transaction(
                 sql -> PostgresWriter.overdueDeletions(sql, before, limits.archiveBytes(), RECORDS_PER_DELETION));
         if (!deletions.isEmpty()) {

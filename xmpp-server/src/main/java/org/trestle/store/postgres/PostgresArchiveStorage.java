@@ -256,7 +256,7 @@ public final class PostgresArchiveStorage implements ExternalArchiveStorage, Aut
         if (cleanupDue) {
             // Enforce the archive quotas only when PostgreSQL has received all store operations. Until then, some
             // deletions may not have reached it, so it may report archive sizes that are too high.
-            boolean more = !behind && shipper.enforceLimits(database(), timers.now());
+            boolean more = !behind && shipper.enforceLimits(database());
             more |= shipper.evict(
                     settings,
                     timers.now().minus(Duration.ofDays(settings.keepDays())).toEpochMilli(),

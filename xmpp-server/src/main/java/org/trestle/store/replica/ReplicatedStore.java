@@ -1,7 +1,7 @@
 package org.trestle.store.replica;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -17,6 +17,7 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
+import org.trestle.store.ExpiryClock;
 import org.trestle.store.KeyValueQuery;
 import org.trestle.store.KeyValueQueryResult;
 import org.trestle.store.Store;
@@ -37,6 +38,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     private final StoreWorker worker;
     private final Cluster cluster;
     private final Timers timers;
+    private final ExpiryClock expiryClock;
     private final StoreRpc rpc;
     private final StoreDiskSpaceGuard admission;
     private final StoreScrubber scrubber;
@@ -58,6 +60,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         this.worker = feed.worker;
         this.cluster = cluster;
         this.timers = timers;
+        expiryClock = new ExpiryClock("store-expiry-time", cluster, timers);
         rpc = new StoreRpc(cluster, worker);
         admission = new StoreDiskSpaceGuard(cluster, worker::health);
         scrubber = new StoreScrubber(cluster, this, worker, rpc, timers, registry);
@@ -257,9 +260,12 @@ public final class ReplicatedStore implements Store, AutoCloseable {
 
     /** Returns the time before which records have expired under these limits, in milliseconds since 1970. */
     public long retentionStart(StoreLimits limits) {
-        return limits.retentionDays() == 0
-                ? 0
-                : now() - Duration.ofDays(limits.retentionDays()).toMillis();
+        return limits.retentionStart(timers.now());
+    }
+
+    /** Returns the time by which records are deleted. Unlike this node's clock, it does not follow a single jump. */
+    public CompletionStage<Instant> expiryTime() {
+        return expiryClock.now();
     }
 
     /**

@@ -1,5 +1,7 @@
 package org.trestle.store.replica;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
@@ -60,6 +62,13 @@ public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes,
             out.writeLong(reserveBytes);
         });
         return tables.commit(Change.of().put(TABLE, KEY, value).build());
+    }
+
+    /** Returns the time before which records have expired at {@code now}, in milliseconds since 1970. */
+    public long retentionStart(Instant now) {
+        return retentionDays == 0
+                ? 0
+                : now.minus(Duration.ofDays(retentionDays)).toEpochMilli();
     }
 
     /** Returns how many bytes one account may add to archives per day, through each node. */

@@ -106,9 +106,12 @@ final class StoreMaintenance {
         if (!worker.health().isComplete()) {
             return CompletableFuture.completedFuture(false);
         }
-        Instant now = timers.now();
+        return store.expiryTime().thenCompose(now -> expire(head, now));
+    }
+
+    private CompletionStage<Boolean> expire(LatestStoreWritePosition head, Instant now) {
         StoreLimits limits = admission.limits();
-        long before = store.retentionStart(limits);
+        long before = limits.retentionStart(now);
         boolean leads = cluster.status().role() == NodeRole.LEADER;
         return worker.submit(head.history(), 0, copy -> {
                     copy.deleteObsolete(

@@ -33,6 +33,7 @@ import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.time.Timers;
+import org.trestle.store.ShiftedTimers;
 
 /** Members of one cluster in this process, with shared tables, direct RPCs and a clock that the test advances. */
 public final class InMemoryMembers implements Timers {
@@ -44,6 +45,7 @@ public final class InMemoryMembers implements Timers {
 
     /** One member. The first member that is up leads. */
     public final class Member implements Cluster, NodeRpc {
+        public final ShiftedTimers clock = new ShiftedTimers(InMemoryMembers.this);
         public volatile boolean up = true;
         public volatile boolean diskStalled;
         public volatile int level = Cluster.LEVEL_VERIFIED_DATA;

@@ -59,7 +59,7 @@ final class UploadCluster implements AutoCloseable {
                     new DiskBlobStore(directory, () -> freeBytes),
                     location -> unreliableBucket(),
                     () -> "",
-                    members,
+                    member.clock,
                     metrics);
             http = new TestHttpServer(limits, service.route());
             service.maintenance.start();

@@ -102,6 +102,17 @@ final class UploadReplicationTest {
     }
 
     @Test
+    void aClockJumpOnTheLeaderExpiresNoFileEarly() throws Exception {
+        String path = cluster.node(1).upload("a", null, CONTENT);
+        cluster.node(1).slot(ALICE, "unused", 1, null);
+        cluster.node(0).member.clock.setOffset(Duration.ofDays(365));
+
+        cluster.await(
+                "the slot expires", () -> cluster.node(1).service.store.all().count() < 2);
+        assertArrayEquals(CONTENT, cluster.node(1).get(path).body());
+    }
+
+    @Test
     void aFileOnAStalledDiskGetsANewCopy() throws Exception {
         cluster.node(1).upload("a", null, CONTENT);
         cluster.node(1).member.diskStalled = true;

@@ -83,7 +83,8 @@ final class PostgresStoreTest extends StoreConformance {
         cluster = new StoreCluster(directory, 1);
         store = cluster.node(0).store;
         tables = cluster.node(0).tables;
-        tier = new PostgresArchiveStorage(store, cluster.node(0).cluster, cluster, cluster.node(0).registry);
+        tier = new PostgresArchiveStorage(
+                store, cluster.node(0).cluster, cluster.node(0).clock, cluster.node(0).registry);
         administration = new PostgresAdministration(store, cluster.node(0).cluster);
         settings = newDatabase();
         database = new PostgresDatabase(settings.location());
@@ -221,6 +222,19 @@ final class PostgresStoreTest extends StoreConformance {
         assertEquals("cde", read(ArchiveQuery.of(ALICE)));
         assertEquals(
                 new PostgresAdminOperations.Usage(1, 3, threeRecords, 0), administration.inspect(settings.location()));
+    }
+
+    @Test
+    void aClockJumpExpiresNoEvictedRecordEarly() throws Exception {
+        write(ALICE, "a");
+        cluster.advance(Duration.ofDays(20));
+        write(ALICE, "b");
+        afterWrite();
+        cluster.node(0).clock.setOffset(Duration.ofDays(365));
+        await(new StoreLimits(10, 1 << 20, 1 << 20, 0, 0).save(tables));
+
+        cluster.runUntil(() -> inDatabase() < 2);
+        assertEquals("b", read(ArchiveQuery.of(ALICE)));
     }
 
     @Test

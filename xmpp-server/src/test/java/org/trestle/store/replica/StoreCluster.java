@@ -41,6 +41,7 @@ import org.trestle.cluster.state.MemberCommandSubmitter;
 import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.StateMachineTables;
 import org.trestle.cluster.time.Timers;
+import org.trestle.store.ShiftedTimers;
 
 /** Stores with real files on an in-memory log, with a clock that only the test advances. Node 0 is the leader. */
 public final class StoreCluster implements AutoCloseable, Timers {
@@ -151,6 +152,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
     public final class Member implements NodeRpc {
         public final NodeId id;
         public final Path files;
+        public final ShiftedTimers clock = new ShiftedTimers(StoreCluster.this);
         public ClusterState state;
         public StateMachineTables tables;
         public CommittedStoreWriteDispatcher feed;
@@ -217,7 +219,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
             epoch++;
             up = true;
             registry = new SimpleMeterRegistry();
-            store = new ReplicatedStore(feed, cluster, StoreCluster.this, registry).start();
+            store = new ReplicatedStore(feed, cluster, clock, registry).start();
         }
 
         public void stop() throws InterruptedException {

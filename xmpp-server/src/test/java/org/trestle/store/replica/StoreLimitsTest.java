@@ -85,6 +85,38 @@ final class StoreLimitsTest extends StoreFixture {
                 1, await(store(1).read(KeyValueQuery.key("a", "k"))).records().size());
     }
 
+    private void chatTenDaysApart(int nodes) throws Exception {
+        start(nodes);
+        chat("expired");
+        cluster.advance(Duration.ofDays(10));
+        chat("recent");
+    }
+
+    @Test
+    void aLeaderThatStartsWithAWrongClockExpiresNothingEarly() throws Exception {
+        chatTenDaysApart(3);
+        cluster.node(0).stop();
+        cluster.node(0).clock.setOffset(Duration.ofDays(365));
+        cluster.node(0).start();
+        limit(7, LARGE, LARGE, 0, 1);
+
+        cluster.runUntil(() -> !texts(1, ALICE).contains("expired"));
+        assertEquals(List.of("recent"), texts(1, ALICE));
+    }
+
+    @Test
+    void aSingleNodeAcceptsAJumpOfItsClockAfterADay() throws Exception {
+        chatTenDaysApart(1);
+        cluster.node(0).clock.setOffset(Duration.ofDays(365));
+        limit(7, LARGE, LARGE, 0, 1);
+
+        cluster.runUntil(() -> !texts(0, ALICE).contains("expired"));
+        assertEquals(List.of("recent"), texts(0, ALICE));
+
+        cluster.advance(Duration.ofDays(1));
+        cluster.runUntil(() -> texts(0, ALICE).isEmpty());
+    }
+
     @Test
     void anArchiveAboveItsQuotaLosesItsOldestRecords() throws Exception {
         start(2);
