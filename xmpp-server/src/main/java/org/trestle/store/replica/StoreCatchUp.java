@@ -137,7 +137,8 @@ final class StoreCatchUp {
     }
 
     private CompletionStage<Boolean> actOn(VerificationPass.CopyVerdict verdict, LatestStoreWritePosition head) {
-        if (verdict == VerificationPass.CopyVerdict.MATCHES) {
+        // A replica with more records is kept. The scrub that follows reports the difference to the operator.
+        if (verdict == VerificationPass.CopyVerdict.MATCHES || verdict == VerificationPass.CopyVerdict.HAS_MORE) {
             return worker.submit(head.history(), 0, copy -> {
                 copy.markVerified();
                 return true;

@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -35,6 +36,8 @@ final class VerificationPass {
         MATCHES,
         /** An intact replica has other numbers of records. */
         DIFFERS,
+        /** In some range, this replica has more records than any intact replica, so it may hold their last copy. */
+        HAS_MORE,
         /** Only damaged replicas answered, and they have other numbers of records. */
         SOURCE_DAMAGED,
         NO_ANSWER
@@ -225,8 +228,12 @@ final class VerificationPass {
     CopyVerdict verifyCopy() {
         CopyVerdict[] verdict = {CopyVerdict.MATCHES};
         forEachCounterRange(range -> {
-            verdict[0] = verdict(collectAndInspect(range));
-            return verdict[0] == CopyVerdict.MATCHES;
+            CopyVerdict found = verdict(collectAndInspect(range));
+            // After a difference, the remaining ranges can still show that this replica must not be replaced.
+            if (verdict[0] == CopyVerdict.MATCHES || found == CopyVerdict.HAS_MORE) {
+                verdict[0] = found;
+            }
+            return verdict[0] == CopyVerdict.MATCHES || verdict[0] == CopyVerdict.DIFFERS;
         });
         return verdict[0];
     }
@@ -242,8 +249,12 @@ final class VerificationPass {
                 .anyMatch(answer -> answer.digest().equals(digests.own().digest()))) {
             return CopyVerdict.MATCHES;
         }
-        if (witnesses.stream().anyMatch(answer -> answer.verified() && !answer.damaged())) {
-            return CopyVerdict.DIFFERS;
+        OptionalLong most = witnesses.stream()
+                .filter(answer -> answer.verified() && !answer.damaged())
+                .mapToLong(answer -> answer.digest().records())
+                .max();
+        if (most.isPresent()) {
+            return digests.own().digest().records() > most.getAsLong() ? CopyVerdict.HAS_MORE : CopyVerdict.DIFFERS;
         }
         return witnesses.isEmpty() ? CopyVerdict.NO_ANSWER : CopyVerdict.SOURCE_DAMAGED;
     }

@@ -245,6 +245,23 @@ final class StoreDamageTest extends StoreFixture {
     }
 
     @Test
+    void aCatchUpKeepsTheRecordsThatNoOtherMemberHas() throws Exception {
+        fill(2);
+        StoreFileEditor.execute(cluster.node(0), FORGET_FIRST_MESSAGE);
+        cluster.node(1).stop();
+        chat("missed");
+        cluster.node(1).startFromSnapshotOf(cluster.node(0));
+
+        awaitComplete(1);
+
+        assertEquals(MESSAGES + 1, texts(1, ALICE).size());
+        cluster.runUntil(() -> store(1).health().problem() != null);
+        assertEquals(
+                "differs from the copy on node0; has 2 more records",
+                store(1).health().problem());
+    }
+
+    @Test
     void copiesAreComparedAtOneLogPositionWhileTheyChange() throws Exception {
         fill(3);
         AtomicBoolean writing = new AtomicBoolean(true);
