@@ -247,7 +247,7 @@ public final class UploadCommands implements Subsystem {
                         : "the links to new files begin with " + origin + UploadNameSanitizer.PATH_PREFIX);
     }
 
-    private Confirmation limits(ConsoleRequest request) throws ConsoleException {
+    Confirmation limits(ConsoleRequest request) throws ConsoleException {
         UploadPolicy old = uploads.settings.policy();
         String days = request.option("--days");
         UploadPolicy policy = new UploadPolicy(

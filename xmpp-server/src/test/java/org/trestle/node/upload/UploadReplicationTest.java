@@ -375,4 +375,21 @@ final class UploadReplicationTest {
         cluster.members.await("the orphan is deleted", Duration.ofHours(6), () -> cluster.bucket.size(own) < 0);
         assertEquals(1, cluster.bucket.size(foreign));
     }
+
+    @Test
+    void aShorterRetentionNeedsForceIfItDeletesFiles() throws Exception {
+        UploadService service = cluster.node(0).service;
+        UploadCommands commands = new UploadCommands(service, new UploadDiagnostics("node", service));
+        cluster.node(0).upload("a", null, CONTENT);
+        cluster.members.advance(Duration.ofDays(3));
+
+        commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "4"), null));
+        assertRefused(
+                "delete 1 uploaded file (",
+                () -> commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "2"), null)));
+        assertEquals(Duration.ofDays(4), service.settings.policy().retention());
+
+        commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "2", "--force", ""), null));
+        cluster.await("the file is deleted", () -> service.store.all().findAny().isEmpty());
+    }
 }

@@ -47,6 +47,7 @@ import org.trestle.store.StoreOperation;
 import org.trestle.store.replica.LimitExcess;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.replica.StoreCluster;
+import org.trestle.store.replica.StoreFileEditor;
 import org.trestle.store.replica.StoreLimits;
 import org.trestle.testing.LoopbackCertificate;
 import org.trestle.testing.PostgresServer;
@@ -304,6 +305,35 @@ final class PostgresStoreTest extends StoreConformance {
             sql.update("DELETE FROM trestle_records WHERE sequence > ?", sequence);
             return true;
         });
+    }
+
+    @Test
+    void aBacklogThatLacksARecordIsShippedOnlyByAnotherMember(@TempDir Path directory) throws Exception {
+        try (StoreCluster pair = new StoreCluster(directory, 2)) {
+            StoreCluster.Member damaged = pair.node(0);
+            StoreCluster.Member intact = pair.node(1);
+            for (String text : List.of("lost", "x".repeat(300_000), "x".repeat(300_000), "last")) {
+                await(intact.store
+                        .write()
+                        .append(List.of(new ArchiveEntry(ALICE, "")), bytes(text))
+                        .commit());
+            }
+            StoreFileEditor.execute(damaged, "DELETE FROM records WHERE sequence = 1");
+            await(intact.tables.commit(
+                    new PostgresAdministration(intact.store, intact.cluster).prepare(settings, false)));
+            LatestStoreWritePosition head = Objects.requireNonNull(intact.store.head());
+
+            StoreException refused = assertThrows(
+                    StoreException.class,
+                    () -> new ArchiveShipper(damaged.store, damaged.tables)
+                            .shipBatch(database, head, PostgresDatabase.RESPONSE_TIMEOUT));
+            assertEquals("the store of this node lacks records that another member has", refused.getMessage());
+            assertEquals(0, inDatabase());
+
+            new ArchiveShipper(intact.store, intact.tables)
+                    .shipBatch(database, head, PostgresDatabase.RESPONSE_TIMEOUT);
+            assertEquals(3, inDatabase());
+        }
     }
 
     @Test
