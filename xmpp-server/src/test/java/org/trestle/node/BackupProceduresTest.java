@@ -131,6 +131,17 @@ final class BackupProceduresTest {
     }
 
     @Test
+    void aContinuedRestoreSkipsTheAccountsThatWereDeletedMeanwhile() throws IOException {
+        interrupt("backup restore night --force");
+        delete(ANN);
+        delete(SAM);
+        add(SAM);
+
+        run(0, "backup restore night");
+        assertEquals(Map.of(), section.notes);
+    }
+
+    @Test
     void anIncompleteBackupIsWrittenAndSaysWhatItLacks() throws IOException {
         section.unreadable = List.of("a file");
         assertContains("MISSING: a file\n", run(3, "backup snapshot day"));

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -181,6 +183,7 @@ final class RestoreProcedure {
         }
         request.progress(reached == null ? "writing the data from the backup" : "continuing the interrupted restore");
         try {
+            Set<String> ended = reached == Stage.STORED_DATA ? endedAccounts(file) : Set.of();
             if (reached != Stage.STORED_DATA) {
                 progress.reset();
                 record(file, Stage.TABLES);
@@ -188,10 +191,21 @@ final class RestoreProcedure {
                 TableRestorer.restore(cluster.tables(), file);
                 record(file, Stage.STORED_DATA);
             }
-            return sections.restore(file, owner -> true);
+            return sections.restore(file, owner -> !ended.contains(owner));
         } catch (ConsoleException failure) {
             throw BackupFile.unfinished("restore", failure);
         }
+    }
+
+    /**
+     * Returns the accounts of the backup that were deleted after an interrupted restore had loaded them. Their data must
+     * not pass to later accounts of the same names.
+     */
+    private Set<String> endedAccounts(BackupFile file) throws ConsoleException, IOException {
+        RollbackPreview changes = RollbackPreview.of(cluster.tables().image(), file, false, account -> false);
+        Set<String> ended = new HashSet<>(changes.restoredAccounts());
+        ended.addAll(changes.replacedAccounts());
+        return ended;
     }
 
     private void refuseLoss(BackupFile file) throws ConsoleException, IOException {
