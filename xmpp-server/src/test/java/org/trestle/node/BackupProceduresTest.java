@@ -142,6 +142,19 @@ final class BackupProceduresTest {
     }
 
     @Test
+    void aBackupIsIncompleteUntilARollbackHasFinished() throws IOException {
+        delete(ANN);
+        delete(SAM);
+        section.interruptAt = ANN;
+        assertThrows(IOException.class, () -> run(0, "backup rollback night --force"));
+
+        assertContains("that an unfinished rollback", run(3, "backup snapshot morning"));
+        assertContains("that an unfinished rollback", run(3, "backup check morning"));
+        run(0, "backup rollback night --force");
+        run(0, "backup snapshot noon");
+    }
+
+    @Test
     void anIncompleteBackupIsWrittenAndSaysWhatItLacks() throws IOException {
         section.unreadable = List.of("a file");
         assertContains("MISSING: a file\n", run(3, "backup snapshot day"));

@@ -171,6 +171,7 @@ public final class BackupCreator {
     BackupSummary write(OutputStream to, BackupCipher cipher, Predicate<String> includesS3)
             throws ConsoleException, IOException {
         TablesSnapshot tables = cluster.tables().image();
+        List<String> absent = new UnfinishedRestoreAlarms(cluster, clock).missingItems();
         BackupManifest contents = new BackupManifest(
                 clock.instant(),
                 BackupVersionCheck.CURRENT,
@@ -184,7 +185,8 @@ public final class BackupCreator {
                 cipher,
                 contents,
                 sections.withData(),
-                new BackupSection.Selection(tables, BackupSections.savedOwners(tables, cluster.tables()), includesS3));
+                new BackupSection.Selection(tables, BackupSections.savedOwners(tables, cluster.tables()), includesS3),
+                absent);
         out.flush();
         return summary;
     }

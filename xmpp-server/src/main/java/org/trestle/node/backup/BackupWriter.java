@@ -31,25 +31,31 @@ final class BackupWriter {
 
     private BackupWriter() {}
 
-    /** Writes a backup, and returns its summary. */
+    /**
+     * Writes a backup, and returns its summary.
+     *
+     * @param absent the items that the cluster is known to lack, which the backup lists as missing
+     */
     static BackupSummary write(
             OutputStream to,
             BackupCipher cipher,
             BackupManifest contents,
             List<BackupSection> sections,
-            BackupSection.Selection selection)
+            BackupSection.Selection selection,
+            List<String> absent)
             throws IOException, ConsoleException {
         TablesSnapshot tables = selection.tables();
         EncryptingOutputStream encrypted = new EncryptingOutputStream(to, cipher);
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(encrypted, BackupCipher.BLOCK_BYTES));
-        out.writeByte((sections.isEmpty() ? FORMAT : FORMAT_WITH_SECTIONS).version());
+        boolean hasSections = !sections.isEmpty() || !absent.isEmpty();
+        out.writeByte((hasSections ? FORMAT_WITH_SECTIONS : FORMAT).version());
         contents.write(out);
         for (String table : order(tables)) {
             rows(out, table, RoomBackup.isRoomTable(table) ? RoomBackup.rowsToSave(tables, table) : tables.rows(table));
         }
         out.writeUTF("");
         Map<String, Long> items = new TreeMap<>();
-        List<String> missing = new ArrayList<>();
+        List<String> missing = new ArrayList<>(absent);
         for (BackupSection section : sections) {
             out.writeUTF(section.name());
             items.put(section.name(), 0L);
@@ -69,7 +75,7 @@ final class BackupWriter {
             }
             out.writeBoolean(false);
         }
-        if (!sections.isEmpty()) {
+        if (hasSections) {
             out.writeUTF("");
         }
         out.flush();

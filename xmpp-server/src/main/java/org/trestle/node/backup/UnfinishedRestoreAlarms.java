@@ -14,6 +14,12 @@ public final class UnfinishedRestoreAlarms implements AlarmTracker.Source {
     /** The alarm ends after this time, because an operator who has lost the backup could not clear it otherwise. */
     private static final Duration MAX_AGE = Duration.ofDays(7);
 
+    private record Unfinished(String command, RestoreProgressStore.Progress progress) {
+        String describe() {
+            return command + " with the backup of " + progress.backupTime();
+        }
+    }
+
     private final Cluster cluster;
     private final RestoreProgressStore progress;
     private final InstantSource clock;
@@ -29,27 +35,35 @@ public final class UnfinishedRestoreAlarms implements AlarmTracker.Source {
         if (DestructiveOperationLock.isHeld(cluster)) {
             return List.of();
         }
-        List<Alarm> alarms = new ArrayList<>();
-        progress.unfinishedRollbacks().forEach(rollback -> add(alarms, "rollback", rollback));
+        return unfinished().stream()
+                .map(each -> new Alarm(
+                        Alarm.RESTORE_UNFINISHED,
+                        each.progress().backupTime(),
+                        "error",
+                        "a " + each.describe()
+                                + " was interrupted, so archives, profiles or uploaded files are missing",
+                        "repeat \"backup " + each.command() + "\" with the same file; it continues where it stopped"))
+                .toList();
+    }
+
+    /** Describes what a new backup lacks, because a restore or a rollback is running or was interrupted. */
+    List<String> missingItems() {
+        return unfinished().stream()
+                .map(each -> "the stored data that an unfinished " + each.describe() + " has yet to restore")
+                .toList();
+    }
+
+    private List<Unfinished> unfinished() {
+        List<Unfinished> all = new ArrayList<>();
+        progress.unfinishedRollbacks().forEach(rollback -> all.add(new Unfinished("rollback", rollback)));
         RestoreProgressStore.Progress restore = progress.restore();
         // A restored node forms its cluster only after it has loaded all data.
         if (restore != null
                 && restore.stage() != RestoreProgressStore.Stage.DONE
                 && !cluster.status().clustered()) {
-            add(alarms, "restore", restore);
+            all.add(new Unfinished("restore", restore));
         }
-        return alarms;
-    }
-
-    private void add(List<Alarm> alarms, String command, RestoreProgressStore.Progress unfinished) {
-        if (unfinished.time().plus(MAX_AGE).isAfter(clock.instant())) {
-            alarms.add(new Alarm(
-                    Alarm.RESTORE_UNFINISHED,
-                    unfinished.backupTime(),
-                    "error",
-                    "a " + command + " with the backup of " + unfinished.backupTime()
-                            + " was interrupted, so archives, profiles or uploaded files are missing",
-                    "repeat \"backup " + command + "\" with the same file; it continues where it stopped"));
-        }
+        all.removeIf(each -> !each.progress().time().plus(MAX_AGE).isAfter(clock.instant()));
+        return all;
     }
 }

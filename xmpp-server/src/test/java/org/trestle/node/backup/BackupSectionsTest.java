@@ -68,7 +68,7 @@ final class BackupSectionsTest {
 
     private byte[] backup(BackupSection... sections) throws Exception {
         ByteArrayOutputStream file = new ByteArrayOutputStream();
-        BackupWriter.write(file, CIPHER, CONTENTS, List.of(sections), TestBackup.everything(tables));
+        BackupWriter.write(file, CIPHER, CONTENTS, List.of(sections), TestBackup.everything(tables), List.of());
         return file.toByteArray();
     }
 

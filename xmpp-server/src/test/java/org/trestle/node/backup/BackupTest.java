@@ -71,7 +71,8 @@ final class BackupTest {
                 BackupCipher.of(PASSPHRASE, new SecureRandom()),
                 CONTENTS,
                 List.of(),
-                TestBackup.everything(tables));
+                TestBackup.everything(tables),
+                List.of());
         return file.toByteArray();
     }
 

@@ -23,7 +23,12 @@ public final class TestBackup {
     public TestBackup(Tables tables) throws IOException, ConsoleException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         BackupWriter.write(
-                out, BackupCipher.of(PASSPHRASE, new SecureRandom()), CONTENTS, List.of(), everything(tables));
+                out,
+                BackupCipher.of(PASSPHRASE, new SecureRandom()),
+                CONTENTS,
+                List.of(),
+                everything(tables),
+                List.of());
         file = out.toByteArray();
     }
 
