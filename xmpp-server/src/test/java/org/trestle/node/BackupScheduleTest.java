@@ -55,7 +55,7 @@ final class BackupScheduleTest {
                             location -> {
                                 throw new IOException("this test has no bucket");
                             },
-                            members,
+                            member.clock,
                             executor,
                             new SimpleMeterRegistry())),
                     Runnable::run);
@@ -144,5 +144,26 @@ final class BackupScheduleTest {
         pass(Duration.ofHours(5));
         assertEquals(List.of("0000", "0115"), files());
         assertEquals(List.of(), alarms());
+    }
+
+    @Test
+    void backupsContinueAfterTheClockHasJumpedAndReturned() throws IOException {
+        nodes.get(0).clock.setOffset(Duration.ofDays(365));
+        pass(Duration.ofMinutes(10));
+        nodes.get(0).clock.setOffset(Duration.ZERO);
+        pass(Duration.ofMinutes(50));
+        pass(Duration.ofHours(1));
+
+        List<String> files = files();
+        assertEquals(List.of("0100", "0200"), files.stream().limit(2).toList());
+        assertContains("-20270101-", files.get(2));
+    }
+
+    @Test
+    void returningToADestinationWithMoreBackupsNeedsForce() throws IOException {
+        pass(Duration.ofHours(1));
+        run(0, "backup schedule set " + Files.createDirectory(directory.resolveSibling("other")) + " --keep 1");
+
+        assertContains("permanently delete 1 older backup", run(1, "backup schedule set " + directory + " --keep 1"));
     }
 }

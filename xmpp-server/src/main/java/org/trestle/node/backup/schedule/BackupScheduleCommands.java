@@ -237,7 +237,7 @@ public final class BackupScheduleCommands implements Subsystem {
         }
     }
 
-    /** Tests a bucket, and guards the backups that a lower number of kept backups would delete. */
+    /** Tests a bucket, and guards the backups that exceed a lower number to keep, or the number at another destination. */
     private void checkDestination(ConsoleRequest request, BackupSchedule schedule) throws ConsoleException {
         try {
             BackupDestination destination = scheduler.open(schedule);
@@ -249,7 +249,10 @@ public final class BackupScheduleCommands implements Subsystem {
             }
             BackupSchedule previous = scheduler.store.schedule();
             State state = scheduler.store.state();
-            if (previous != null && state != null && schedule.keep() < previous.keep()) {
+            if (previous != null
+                    && state != null
+                    && (schedule.keep() < previous.keep()
+                            || !schedule.destination().equals(previous.destination()))) {
                 long excess =
                         new BackupSeries(destination, state.series(), scheduler.node.data()).excess(schedule.keep());
                 DataLossGuard.confirm(request, DataLoss.of(excess, "older backup", "older backups"));

@@ -106,10 +106,19 @@ public final class BackupScheduler implements AutoCloseable {
     private boolean isDueHere(State state) {
         Cluster cluster = node.cluster();
         // A backup during a rollback or a restore would lack data without saying so.
-        return !state.due().isAfter(node.timers().now())
+        return isDue(state)
                 && cluster.serving()
                 && cluster.self().equals(cluster.status().leader())
                 && !DestructiveOperationLock.isHeld(cluster);
+    }
+
+    /** A due time that is far beyond the next interval was recorded while a clock was wrong, and is not awaited. */
+    private boolean isDue(State state) {
+        BackupSchedule schedule = store.schedule();
+        Instant now = node.timers().now();
+        return !state.due().isAfter(now)
+                || (schedule != null
+                        && state.due().isAfter(now.plus(schedule.interval().multipliedBy(2))));
     }
 
     private void runInBackground(State state) {
@@ -173,7 +182,7 @@ public final class BackupScheduler implements AutoCloseable {
                     now -> (complete ? now.withGood(started, name, node.nodeName()) : now)
                             .dueAt(schedule.nextAfter(node.timers().now()), shortened(problem)));
             // Incomplete backups never displace the latest complete one.
-            int deleted = series.prune(schedule.keep(), complete ? List.of(name) : List.of(name, state.goodName()));
+            int deleted = series.prune(schedule.keep(), name, complete ? name : state.goodName());
             return written.result(
                     destination.locate(name),
                     "it was read back and is intact; deleted " + deleted

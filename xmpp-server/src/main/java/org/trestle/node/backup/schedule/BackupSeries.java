@@ -93,14 +93,19 @@ final class BackupSeries {
         };
     }
 
-    /** Deletes all backups except the newest {@code keep} and the named ones. Returns the number of deleted backups. */
-    int prune(int keep, List<String> protectedNames) throws IOException {
+    /**
+     * Keeps {@code keep} backups, counting back from {@code latest}, and also {@code latestComplete}. Backups with later
+     * names were taken by a clock that was ahead, and are neither counted nor deleted. Returns the number of deleted
+     * backups.
+     */
+    int prune(int keep, String latest, String latestComplete) throws IOException {
         Pattern own = Pattern.compile(Pattern.quote(PREFIX + series) + "-\\d{8}-\\d{6}");
         List<String> surplus = destination.names().stream()
                 .filter(own.asMatchPredicate())
+                .filter(name -> name.compareTo(latest) <= 0)
                 .sorted(Comparator.reverseOrder())
                 .skip(keep)
-                .filter(name -> !protectedNames.contains(name))
+                .filter(name -> !name.equals(latestComplete))
                 .toList();
         for (String name : surplus) {
             destination.delete(name);
