@@ -73,6 +73,11 @@ public interface Cluster {
         return serving();
     }
 
+    /** Returns whether this node has given up its clients because its disk has stalled. Does not block. */
+    default boolean isWithdrawn() {
+        return false;
+    }
+
     /**
      * Transfers leadership and avoids becoming leader while {@code on} is true, for a node that is about to stop.
      * Completes when another node has been asked to start an election.

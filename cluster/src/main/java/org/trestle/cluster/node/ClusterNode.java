@@ -272,6 +272,11 @@ public final class ClusterNode implements Cluster, Membership {
     }
 
     @Override
+    public boolean isWithdrawn() {
+        return host.isWithdrawn();
+    }
+
+    @Override
     public CompletionStage<Void> avoidLeadership(boolean on) {
         return host.log().avoidLeadership(on);
     }

@@ -127,6 +127,11 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
         return now != null && now.liveness().serving();
     }
 
+    boolean isWithdrawn() {
+        LocalClusterMember now = currentMember;
+        return now != null && now.liveness().isWithdrawn();
+    }
+
     /** Passes the condition of this node's disk to the current member. Runs on the control event loop. */
     void diskCondition(DiskCondition condition, Path directory) {
         LocalClusterMember now = currentMember;

@@ -80,6 +80,8 @@ final class DiskStallTest {
         loopback.until(() -> leader.self().equals(survivor.status().leader()) ? "the stalled node leads" : "");
         LoopbackCluster.put(survivor, TABLE, "one stalled");
         assertFalse(leader.serving());
+        assertTrue(leader.isWithdrawn());
+        assertFalse(survivor.isWithdrawn());
         assertTrue(String.valueOf(leader.status().notice()).contains(data + " makes no progress"));
 
         // The quorum now needs a stalled node's vote.

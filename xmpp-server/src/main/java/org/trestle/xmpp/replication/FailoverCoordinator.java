@@ -46,7 +46,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
     private final SessionReplicator replicator;
     private final ReplicaStore store;
     private final SessionMigration migration;
-    private final StreamError fencedError;
+    private final Supplier<StreamError> fencedError;
     private final List<ListenerRegistration> subscriptions;
 
     /**
@@ -59,14 +59,14 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
     private volatile boolean acceptsSessions = true;
 
     /**
-     * @param fencedError the stream error with which non-resumable sessions are closed when this node loses its quorum
+     * @param fencedError the stream error with which non-resumable sessions are closed when this node stops serving
      */
     public FailoverCoordinator(
             Cluster cluster,
             Sessions sessions,
             Endpoints endpoints,
             SessionReplicator replicator,
-            StreamError fencedError) {
+            Supplier<StreamError> fencedError) {
         this.cluster = cluster;
         this.sessions = sessions;
         this.endpoints = endpoints;
@@ -113,7 +113,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
             }));
         }
         if (acceptsSessions) {
-            sessions.disconnectAll(fencedError);
+            sessions.disconnectAll(fencedError.get());
         }
     }
 

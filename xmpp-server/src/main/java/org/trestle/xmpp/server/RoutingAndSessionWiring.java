@@ -66,10 +66,6 @@ final class RoutingAndSessionWiring {
     /** The interval of the periodic checks of endpoints. */
     static final Duration TICK = Duration.ofSeconds(1);
 
-    /** The stream error for connections that end because the node has lost its quorum. */
-    static final StreamError FENCED =
-            StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, "this node has lost quorum; connect to another node");
-
     /**
      * The dependencies of a server.
      *
@@ -224,7 +220,7 @@ final class RoutingAndSessionWiring {
         SessionContext sessionContext = new SessionContext(
                 context, router.failover(), features.rules(), features::nonza, streamManagers::create);
         sessions = new Sessions(cluster, endpoints, unbinds, sessionContext, features, dependencies.registry());
-        failover = new FailoverCoordinator(cluster, sessions, endpoints, replicator, FENCED);
+        failover = new FailoverCoordinator(cluster, sessions, endpoints, replicator, () -> fencedError(cluster));
         clientHost = new SessionBindingBackend(
                 cluster,
                 sessions,
@@ -264,9 +260,15 @@ final class RoutingAndSessionWiring {
         }
     }
 
+    /** Returns the stream error for connections that end because the node has stopped serving. */
+    static StreamError fencedError(Cluster cluster) {
+        String cause = cluster.isWithdrawn() ? "the disk of this node has stalled" : "this node has lost quorum";
+        return StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, cause + "; connect to another node");
+    }
+
     private void onServingChanged(boolean now) {
         if (!now) {
-            components.endAll(FENCED);
+            components.endAll(fencedError(cluster));
         }
     }
 

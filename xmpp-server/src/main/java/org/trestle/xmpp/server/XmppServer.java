@@ -225,7 +225,7 @@ public final class XmppServer {
     private void serving(boolean now) {
         gate.update();
         if (!now) {
-            closeStreams(RoutingAndSessionWiring.FENCED);
+            closeStreams(RoutingAndSessionWiring.fencedError(cluster));
         }
     }
 

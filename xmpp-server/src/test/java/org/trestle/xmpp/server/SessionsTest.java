@@ -246,6 +246,20 @@ final class SessionsTest {
     }
 
     @Test
+    void aNodeWithAStalledDiskNamesThatCause() throws Exception {
+        List<Peer> peers =
+                List.of(cluster.node(0).client("alice", "a"), cluster.node(0).component("cb1"));
+        cluster.log().cut(cluster.node(0).id, true);
+        cluster.node(0).withdrawn = true;
+        cluster.node(0).serve(false);
+        for (Peer peer : peers) {
+            StreamError error = peer.ended();
+            assertNotNull(error);
+            assertEquals("the disk of this node has stalled; connect to another node", error.text());
+        }
+    }
+
+    @Test
     void aNodeWithoutAQuorumEndsItsStreamsAndAcceptsNone() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bridge = cluster.node(0).component("cb1");

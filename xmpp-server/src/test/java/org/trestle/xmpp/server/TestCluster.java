@@ -246,6 +246,7 @@ final class TestCluster implements AutoCloseable {
 
         volatile boolean serving = true;
         volatile boolean leads;
+        volatile boolean withdrawn;
         /** How often this node has sent an RPC or registered an RPC handler. */
         final AtomicInteger questions = new AtomicInteger();
 
@@ -416,6 +417,11 @@ final class TestCluster implements AutoCloseable {
                     .toList();
             return new ClusterStatus(
                     id, true, leads ? NodeRole.LEADER : NodeRole.FOLLOWER, 1, id, null, null, 0, peers);
+        }
+
+        @Override
+        public boolean isWithdrawn() {
+            return withdrawn;
         }
 
         @Override
