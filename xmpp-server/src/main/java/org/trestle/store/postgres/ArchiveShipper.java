@@ -122,7 +122,9 @@ final class ArchiveShipper {
         // conditional commit below fails and nothing is evicted.
         ArchiveEvictionWatermark horizon = ArchiveEvictionWatermark.of(tables);
         StoreOperation.Evict eviction = await(store.locally(
-                        copy -> copy.completeEngine().nextEviction(before, through, RECORDS_PER_DELETION),
+                        copy -> copy.completeEngine()
+                                .deletionPlanner()
+                                .nextEviction(before, through, RECORDS_PER_DELETION),
                         Optional.<StoreOperation.Evict>empty()))
                 .orElse(null);
         if (eviction == null || !settings.equals(PostgresSettings.of(tables))) {

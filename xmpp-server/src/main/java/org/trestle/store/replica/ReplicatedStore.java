@@ -152,8 +152,8 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         long before = retentionStart(limits);
         return locally(
                         copy -> new LimitExcess(
-                                copy.completeEngine().countBefore(before),
-                                copy.completeEngine().bytesAbove(limits.archiveBytes())),
+                                copy.completeEngine().deletionPlanner().countBefore(before),
+                                copy.completeEngine().deletionPlanner().bytesAbove(limits.archiveBytes())),
                         LimitExcess.NONE)
                 .thenCompose(local -> tier.excess(before, limits.archiveBytes(), local));
     }

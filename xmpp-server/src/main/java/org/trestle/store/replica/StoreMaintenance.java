@@ -118,6 +118,7 @@ final class StoreMaintenance {
                             now, store.tier().needsDeletions() ? Instant.EPOCH : now.minus(DELETION_RETENTION));
                     return leads
                             ? copy.completeEngine()
+                                    .deletionPlanner()
                                     .overdueDeletions(before, limits.archiveBytes(), RECORDS_PER_DELETION)
                             : List.<StoreOperation>of();
                 })
