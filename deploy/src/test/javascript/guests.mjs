@@ -72,9 +72,9 @@ const commands = {
   },
 
   async leave(page) {
-    const closed = page.waitForEvent("close");
-    await page.close({ runBeforeUnload: true }); // This lets the page announce its departure, as when a user closes the tab.
-    await closed;
+    // The seat of a tab that is only closed stays reserved for a reload, and the scenarios would fill the call with such seats.
+    await page.getByRole("button", { name: "Leave" }).click();
+    await page.locator("#name").waitFor();
     await page.context().close();
   },
 };

@@ -85,7 +85,8 @@ async function waitingRoom() {
 
 async function invite() {
   const { page } = ben;
-  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  // This revokes every permission that is not listed.
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write", "camera", "microphone"]);
   await ben.press("Invite");
   await page.getByRole("dialog").waitFor();
   await inspect(ben, "invitation");
