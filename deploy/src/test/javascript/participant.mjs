@@ -124,10 +124,10 @@ export class Participant {
     return this.page.evaluate(() => document.body.innerText).catch(() => "nothing");
   }
 
-  /** Waits for sound that is played from now on, and returns its time. */
+  /** Waits for sound that is played from now on. */
   async hears() {
     const start = Date.now();
-    return until(`${this.name} hears somebody`, () => this.speaker.heardAt > start && this.speaker.heardAt);
+    await until(`${this.name} hears somebody`, () => this.speaker.heardAt > start);
   }
 
   async hearsNothing() {
@@ -135,15 +135,14 @@ export class Participant {
     await until(`${this.name} hears nothing`, () => this.speaker.silentMillis > SILENCE_MILLIS);
   }
 
-  /** Waits until the tile with this caption has shown three different pictures, and returns the time of the second. */
+  /** Waits until the tile with this caption has shown three different pictures. */
   async sees(caption) {
-    const seen = new Map();
+    const seen = new Set();
     await until(`${this.name} sees ${caption}`, async () => {
       const picture = (await this.page.evaluate(pictures))[caption] ?? null;
-      if (picture !== null && !seen.has(picture)) seen.set(picture, Date.now());
+      if (picture !== null) seen.add(picture);
       return seen.size >= 3;
     });
-    return [...seen.values()][1];
   }
 
   doesNotSee(caption) {

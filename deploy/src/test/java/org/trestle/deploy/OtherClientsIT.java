@@ -44,6 +44,8 @@ final class OtherClientsIT {
         cluster.addUser("alice", "alice's password");
         cluster.addUser("bob", "bob's password");
         cluster.addUser("carol", "carol's password");
+        // Profanity quits without acknowledging its last messages, so the next login of Alice may receive them again.
+        cluster.addUser("dave", "dave's password");
     }
 
     @AfterAll
@@ -151,10 +153,10 @@ final class OtherClientsIT {
                             PYTHON_SCRIPTS.resolve("conversation.py").toString(),
                             node.address(),
                             Integer.toString(node.clientPort()),
-                            "alice@" + TestCluster.DOMAIN,
+                            "dave@" + TestCluster.DOMAIN,
                             "bob@" + TestCluster.DOMAIN,
                             node.directory().resolve("tls/self.crt").toString()),
-                    "alice's password");
+                    "dave's password");
             assertEquals(List.of("login", "roster", "message", "end"), steps(output), output.toString());
             assertTrue(output.contains("OK message you said: from Python"), output.toString());
         }
