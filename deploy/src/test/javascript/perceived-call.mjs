@@ -135,9 +135,14 @@ async function showLoss() {
 
 const survive = async (fault, cause) => recover(ann, ben, await cause(), `${mode}, ${engine}`, fault);
 
+/** The call may move to a relay over TCP within a moment, so an observer records the status. */
 async function interruptUdp() {
+  await ben.page.evaluate(() => {
+    const link = document.querySelector(".head .link");
+    new MutationObserver(() => { window.wasReconnecting ||= link.textContent === "Reconnecting"; }).observe(link, { childList: true });
+  });
   setUdpLoss(100);
-  await Promise.all([status(ben, "Reconnecting"), ann.hearsNothing(), sleep(1_000)]);
+  await Promise.all([until("Ben reads Reconnecting", () => ben.page.evaluate(() => window.wasReconnecting)), sleep(2_000)]);
   setUdpLoss(0);
   return Date.now();
 }

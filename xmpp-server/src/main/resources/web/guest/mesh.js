@@ -50,10 +50,14 @@ export class MeshMedia {
     for (const {peer} of this.#sessions.values()) peer.update(this.#sessions.size);
   }
 
-  /** Starts a session with each participant who has no live or pending one. */
+  /**
+   * Starts a session with each participant who has no working or pending one. A session that stalled together with the signaling has
+   * lost its network or its relay, and a new one connects seconds sooner than an ICE restart.
+   */
   resumed() {
     for (const [jid, {here}] of this.#context.people) {
-      if (here && (this.remote(jid)?.hasEnded ?? true)) this.#open(jid, crypto.randomUUID(), true).call();
+      const peer = this.remote(jid);
+      if (here && (!peer || peer.hasEnded || peer.state === 'reconnecting')) this.#open(jid, crypto.randomUUID(), true).call();
     }
   }
 
