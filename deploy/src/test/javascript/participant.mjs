@@ -103,15 +103,22 @@ export class Participant {
     return person;
   }
 
+  /** Clicks a button once it has stopped moving. */
   async press(words) {
-    await this.page.mouse.click(...await until(`${this.name} can press "${words}"`, () => this.page.evaluate(findButton, words)));
+    let previous;
+    await this.page.mouse.click(...await until(`${this.name} can press "${words}"`, async () => {
+      const center = await this.page.evaluate(findButton, words), isStill = String(center) === previous;
+      previous = String(center);
+      return isStill && center;
+    }));
   }
 
   /** Fills in the join form by element ID, and submits it. */
   async submit(fields = { name: this.name }) {
     await this.reads("", "#name");
     await this.page.evaluate((values) => Object.entries(values).forEach(([id, value]) => { document.getElementById(id).value = value; }), fields);
-    await this.press(fields.password ? "Sign in and join" : "Join call");
+    await this.page.focus("#name");
+    await this.page.keyboard.press("Enter");
   }
 
   /** Waits for a visible element that matches the selector and shows the text. */

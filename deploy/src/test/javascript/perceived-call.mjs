@@ -41,7 +41,7 @@ async function annPerceivesIntent() {
 /** Ben joins first, so his browser answers the offer of a mesh call. He uses only relays, so the loss of a node interrupts his media. */
 async function meet() {
   await Promise.all([ben.page.goto(`${link}&relay`), ann.page.goto(`${link}&user=ann`)]);
-  await ben.reads("Microphone level");
+  await ben.reads("", ".mirror video");
   await ben.press("Camera");
   await ben.reads("Your camera is off");
   await ben.submit();

@@ -96,7 +96,7 @@ function preview(own, signal) {
       ?? (own.isOn('video') ? {title: t('join.video.starting'), help: t('join.video.starting.why')} : {title: t('join.video.off'), help: ''});
     picture.show(camera);
     picture.element.hidden = !camera;
-    levelMeter.hidden = !own.track('microphone');
+    levelMeter.hidden = Boolean(microphone); // It is shown from the start, so that the form does not move when the microphone opens.
     fillIfChanged(cameraState, state, () => [state && el('h2', {}, state.title), state?.help && el('p', {}, state.help)]);
     fillIfChanged(microphoneState, microphone, () =>
       [microphone && el('div', {class: 'notice care'}, el('h2', {}, microphone.title), el('p', {}, microphone.help))]);
