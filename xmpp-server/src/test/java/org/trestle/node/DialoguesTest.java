@@ -193,7 +193,7 @@ final class DialoguesTest {
                 LDAP_SERVERS.add(ldap);
                 ldap.addUser("alice");
                 new LdapSettingsStore(node.cluster().tables()).put(ldap.settings("example.com"));
-                node.level = Cluster.RESOURCE_LIMITS;
+                node.level = Cluster.LEVEL_STORE_AND_QUOTAS;
             }
             case "the participants report their quality" -> FakeCalls.report(node);
             case "a call from outside" -> node.outside.call("198.51.100.7");

@@ -50,8 +50,9 @@ final class FakeFileTransfer {
         return (Cluster) java.lang.reflect.Proxy.newProxyInstance(
                 Cluster.class.getClassLoader(),
                 new Class<?>[] {Cluster.class},
-                (proxy, method, arguments) ->
-                        method.getName().equals("level") ? Cluster.RESOURCE_LIMITS : method.invoke(cluster, arguments));
+                (proxy, method, arguments) -> method.getName().equals("level")
+                        ? Cluster.LEVEL_STORE_AND_QUOTAS
+                        : method.invoke(cluster, arguments));
     }
 
     static void addFiles(Cluster cluster) {

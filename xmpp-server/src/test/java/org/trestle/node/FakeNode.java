@@ -399,7 +399,8 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                                 new CertificateValidator(ServerTls.Provider.AUTO, host))),
                 FakeFileTransfer.uploads(cluster(), data),
                 FakeFileTransfer.socks(cluster()),
-                new FederationSubsystem(cluster(), () -> Cluster.RESOURCE_LIMITS, settings(), FakeFederation::new),
+                new FederationSubsystem(
+                        cluster(), () -> Cluster.LEVEL_STORE_AND_QUOTAS, settings(), FakeFederation::new),
                 syslog,
                 FakeCertificateUses.of(cluster(), clusterOf(second)),
                 new FakeAcme(),

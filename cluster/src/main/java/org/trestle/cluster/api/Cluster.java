@@ -20,10 +20,11 @@ public interface Cluster {
     int LEVEL_DURABLE_STANDBY = 4;
 
     /**
-     * The first feature level (cluster protocol version) at which all members apply the same quotas to the replicated
-     * state and can transfer sessions to another node.
+     * The first feature level (cluster protocol version) at which all members run the store, apply the same quotas to
+     * the replicated state, and can transfer sessions to another node. Archives, uploads, push, federation and LDAP
+     * depend on it.
      */
-    int RESOURCE_LIMITS = 5;
+    int LEVEL_STORE_AND_QUOTAS = 5;
 
     /**
      * The first feature level (cluster protocol version) at which all members can verify their stored data against each

@@ -82,7 +82,9 @@ final class NodeUpAnnouncer implements LivenessCommands {
     }
 
     private CompletionStage<MemberCommandSubmitter.Result> beginEpoch() {
-        return hasAnnounced && level.getAsInt() >= Cluster.RESOURCE_LIMITS ? nodes.recovered(self) : nodes.up(self);
+        return hasAnnounced && level.getAsInt() >= Cluster.LEVEL_STORE_AND_QUOTAS
+                ? nodes.recovered(self)
+                : nodes.up(self);
     }
 
     @Override

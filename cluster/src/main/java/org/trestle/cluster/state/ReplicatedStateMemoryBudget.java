@@ -69,7 +69,7 @@ final class ReplicatedStateMemoryBudget {
 
     /** Sets the feature level of the cluster. Must be called after every entry that can change it. */
     void level(int level) {
-        level5 = level >= Cluster.RESOURCE_LIMITS;
+        level5 = level >= Cluster.LEVEL_STORE_AND_QUOTAS;
         level6 = level >= Cluster.LEVEL_VERIFIED_DATA;
     }
 

@@ -160,7 +160,7 @@ public final class StateMachineSessionDirectory implements ClusterSessionDirecto
         Command.Move move = new Command.Move(node, state.epochs().epoch(node), account, resource, from.session());
         return submission
                 .submit(
-                        state.level() >= Cluster.RESOURCE_LIMITS
+                        state.level() >= Cluster.LEVEL_STORE_AND_QUOTAS
                                 ? new Command.MoveFrom(move, from.node(), from.waiting())
                                 : move)
                 .thenCompose(reply -> switch (reply.status()) {

@@ -70,7 +70,7 @@ public final class StateMachineTables implements Tables {
 
     @Override
     public CompletionStage<Outcome> commitInEpoch(NodeId node, Change change) {
-        if (state.level() < Cluster.RESOURCE_LIMITS) {
+        if (state.level() < Cluster.LEVEL_STORE_AND_QUOTAS) {
             return commit(change);
         }
         checkDeclared(change);

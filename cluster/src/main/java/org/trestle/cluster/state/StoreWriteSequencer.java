@@ -42,7 +42,7 @@ final class StoreWriteSequencer {
     }
 
     void level(int level) {
-        supported = level >= Cluster.RESOURCE_LIMITS;
+        supported = level >= Cluster.LEVEL_STORE_AND_QUOTAS;
     }
 
     /**

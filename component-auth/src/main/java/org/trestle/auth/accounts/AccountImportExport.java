@@ -122,7 +122,7 @@ public final class AccountImportExport {
                 return new Checked(created, derive ? derivation.derive(password) : null);
             }
             ScramKeys keys = ScramKeys.from(entry.keys());
-            if (!keys.isComplete() && featureLevel.getAsInt() < Cluster.RESOURCE_LIMITS) {
+            if (!keys.isComplete() && featureLevel.getAsInt() < Cluster.LEVEL_STORE_AND_QUOTAS) {
                 throw new IllegalArgumentException(
                         "a member of the cluster is too old for accounts that lack some SCRAM"
                                 + " keys; upgrade all nodes first");

@@ -65,7 +65,7 @@ final class ReplicatedAccountStoreTest {
                 InstantSource.system(),
                 ServedDomains.ANY,
                 new DeletedAccountTombstones(tables),
-                () -> Cluster.RESOURCE_LIMITS);
+                () -> Cluster.LEVEL_STORE_AND_QUOTAS);
         got(mixed.add("sam@trestle.test", "one", false));
         assertEquals(2, tables.rows("users").get(0).value()[0], "the row format");
     }

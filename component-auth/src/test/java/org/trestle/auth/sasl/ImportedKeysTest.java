@@ -28,7 +28,7 @@ final class ImportedKeysTest extends MechanismsHarness {
             decode("6dlGYMOdZcOPutkcNY8U2g7vK9Y="),
             decode("D+CSWLOshSulAsxiupA+qs2/fTE="));
 
-    private final AccountImportExport transfer = accounts.transfer(() -> Cluster.RESOURCE_LIMITS);
+    private final AccountImportExport transfer = accounts.transfer(() -> Cluster.LEVEL_STORE_AND_QUOTAS);
 
     @Test
     void offersOnlyMechanismsForWhichTheAccountHasKeys() throws Exception {

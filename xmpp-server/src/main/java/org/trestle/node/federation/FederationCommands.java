@@ -199,7 +199,7 @@ final class FederationCommands {
      * neither the settings table nor the inter-node messages of federation.
      */
     private void commit(Supplier<CompletionStage<Tables.Outcome>> change) throws ConsoleException {
-        if (featureLevel.getAsInt() < Cluster.RESOURCE_LIMITS) {
+        if (featureLevel.getAsInt() < Cluster.LEVEL_STORE_AND_QUOTAS) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
                     "federation needs this release on every node; upgrade the other nodes first (\"xmpp cluster status\")");

@@ -117,7 +117,7 @@ final class TokenCommands {
      */
     private String encode(SigningKeys keys) throws KeyFormatException, ConsoleException {
         String encoded = keys.encode();
-        if (cluster.level() < Cluster.RESOURCE_LIMITS
+        if (cluster.level() < Cluster.LEVEL_STORE_AND_QUOTAS
                 && (encoded.startsWith("{") || !keys.algorithms().contains("RS256"))) {
             throw new ConsoleException(
                     "some nodes run an earlier release, which supports only one RSA key in PEM format; upgrade them first");

@@ -105,7 +105,7 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
     /** Returns whether the proxy is advertised and accepts connections. */
     public boolean isOffered() {
         return settings.get().enabled()
-                && cluster.level() >= Cluster.RESOURCE_LIMITS
+                && cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS
                 && (settings.get().address() != null || defaultAddress.get(false) != null);
     }
 

@@ -67,7 +67,7 @@ final class BucketCommands {
     }
 
     Confirmation enable(ConsoleRequest request) throws ConsoleException, IOException {
-        requireLevel(Cluster.RESOURCE_LIMITS);
+        requireLevel(Cluster.LEVEL_STORE_AND_QUOTAS);
         S3Location location = BucketOptions.location(request);
         if (!location.hasPermanentKeys()) {
             requireLevel(Cluster.LEVEL_VERIFIED_DATA);

@@ -61,7 +61,7 @@ public final class ArchiveEnableDisableCommands {
     }
 
     private boolean isSupported() {
-        return cluster.level() >= Cluster.RESOURCE_LIMITS;
+        return cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS;
     }
 
     private Confirmation turnOn() throws ConsoleException {

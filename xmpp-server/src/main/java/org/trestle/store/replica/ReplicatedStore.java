@@ -88,7 +88,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
 
     @Override
     public boolean isAvailable() {
-        return cluster.level() >= Cluster.RESOURCE_LIMITS;
+        return cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS;
     }
 
     @Override

@@ -153,7 +153,7 @@ public final class SessionHandover {
 
     /** Returns whether the cluster's feature level lets another node adopt a session that has no client connection. */
     public boolean canMoveDetached() {
-        return cluster.level() >= Cluster.RESOURCE_LIMITS;
+        return cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS;
     }
 
     /**

@@ -122,7 +122,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
 
     private void onStandbyChanged(@Nullable Standby next) {
         standby = next;
-        failoverPossible = next != null || (failoverPossible && cluster.level() >= Cluster.RESOURCE_LIMITS);
+        failoverPossible = next != null || (failoverPossible && cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS);
         if (next != null) {
             replicateAll(next);
         } else {

@@ -120,7 +120,7 @@ public final class TombstoneCleanupTask implements AutoCloseable {
      * cluster's feature level shows that all nodes have been upgraded.
      */
     private CompletionStage<Void> removeOrphans() {
-        if (names.isTracked() || cluster.level() < Cluster.RESOURCE_LIMITS) {
+        if (names.isTracked() || cluster.level() < Cluster.LEVEL_STORE_AND_QUOTAS) {
             return CompletableFuture.completedFuture(null);
         }
         Change marker = Change.of()

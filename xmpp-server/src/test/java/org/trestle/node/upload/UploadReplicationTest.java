@@ -146,7 +146,7 @@ final class UploadReplicationTest {
                         ExecutionException.class,
                         () -> removal.toCompletableFuture().get()))
                 .contains("only copy of 1 uploaded file"));
-        cluster.nodes.forEach(each -> each.member.level = Cluster.RESOURCE_LIMITS);
+        cluster.nodes.forEach(each -> each.member.level = Cluster.LEVEL_STORE_AND_QUOTAS);
         cluster.await("another member has a copy", () -> node.service.soleCopies(node.member.self()) == 0);
     }
 
@@ -230,7 +230,7 @@ final class UploadReplicationTest {
         Files.write(intact, new byte[CONTENT.length]);
         assertThrows(IOException.class, () -> reader.get(path));
         Files.write(intact, CONTENT);
-        cluster.nodes.forEach(node -> node.member.level = Cluster.RESOURCE_LIMITS);
+        cluster.nodes.forEach(node -> node.member.level = Cluster.LEVEL_STORE_AND_QUOTAS);
         cluster.await("the copy is replaced", () -> Arrays.equals(CONTENT, Files.readAllBytes(damaged)));
         assertServedEverywhere(path);
     }
@@ -242,7 +242,7 @@ final class UploadReplicationTest {
         for (UploadCluster.Node holder : cluster.holders()) {
             Files.delete(holder.files().get(0));
         }
-        cluster.nodes.forEach(node -> node.member.level = Cluster.RESOURCE_LIMITS);
+        cluster.nodes.forEach(node -> node.member.level = Cluster.LEVEL_STORE_AND_QUOTAS);
         assertEquals(503, cluster.node(0).get(path).statusCode());
         cluster.await("the alarm is raised", () -> cluster.node(0).alarms().contains(Alarm.UPLOADS_AT_RISK));
     }

@@ -212,7 +212,7 @@ final class Sasl2Test extends WebServers {
     void monalAddsTheKeysThatAnImportedAccountLacks() throws Exception {
         cluster.withReplication();
         Accounts accounts = cluster.node(0).accounts;
-        AccountImportExport transfer = accounts.transfer(() -> Cluster.RESOURCE_LIMITS);
+        AccountImportExport transfer = accounts.transfer(() -> Cluster.LEVEL_STORE_AND_QUOTAS);
         List<ScramKey> sha1 = transfer.keys("alice@trestle.test").subList(0, 1);
         accounts.del("alice@trestle.test")
                 .thenCompose(done ->

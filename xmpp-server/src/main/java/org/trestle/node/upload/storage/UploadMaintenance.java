@@ -125,7 +125,7 @@ public final class UploadMaintenance implements AutoCloseable {
     private boolean run() throws IOException {
         queued.set(false);
         contents.peers.discardAbandoned();
-        if (!cluster.serving() || cluster.level() < Cluster.RESOURCE_LIMITS) {
+        if (!cluster.serving() || cluster.level() < Cluster.LEVEL_STORE_AND_QUOTAS) {
             return false;
         }
         long now = timers.nanos();

@@ -72,7 +72,7 @@ public final class PushFeature implements Feature {
      * disconnected session that waits to be woken by a notification.
      */
     static boolean isAvailable(FeatureServices services) {
-        return services.cluster().level() >= Cluster.RESOURCE_LIMITS;
+        return services.cluster().level() >= Cluster.LEVEL_STORE_AND_QUOTAS;
     }
 
     /**

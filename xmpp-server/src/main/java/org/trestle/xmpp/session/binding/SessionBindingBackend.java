@@ -125,7 +125,7 @@ public final class SessionBindingBackend implements ClientStreamBackend {
 
     @Override
     public @Nullable InlineBindOperations inlineSessions() {
-        return cluster.level() >= Cluster.RESOURCE_LIMITS ? inlineSessions : null;
+        return cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS ? inlineSessions : null;
     }
 
     @Override

@@ -93,7 +93,7 @@ public final class RoomMemoryReclaimer {
         try {
             // Do not free memory until all nodes run a release with resource limits. During a rolling upgrade the
             // memory limit for rooms is temporarily lower, which is no reason to discard data.
-            if (cluster.serving() && cluster.level() >= Cluster.RESOURCE_LIMITS) {
+            if (cluster.serving() && cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS) {
                 changes(pool)
                         .forEach(change -> commits.add(writer.commit(change).toCompletableFuture()));
             }

@@ -82,7 +82,7 @@ public final class RoomQuota {
     private final Map<String, Integer> pendingJoins = new HashMap<>();
 
     /**
-     * Whether all nodes run a release that supports {@link Cluster#RESOURCE_LIMITS}. The value is cached because it is
+     * Whether all nodes run a release that supports {@link Cluster#LEVEL_STORE_AND_QUOTAS}. The value is cached because it is
      * read for every message.
      */
     private volatile boolean ownShare;
@@ -106,7 +106,7 @@ public final class RoomQuota {
     }
 
     public ListenerRegistration follow() {
-        Runnable readLevel = () -> ownShare = cluster.level() >= Cluster.RESOURCE_LIMITS;
+        Runnable readLevel = () -> ownShare = cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS;
         ListenerRegistration members = cluster.tables().watch("cluster", (before, after) -> readLevel.run());
         readLevel.run();
         return members;
