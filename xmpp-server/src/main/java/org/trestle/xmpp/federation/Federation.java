@@ -57,7 +57,7 @@ import org.trestle.xmpp.stream.transport.ChannelEventLoopMover;
 public final class Federation implements FederationAdminOperations {
     private static final Duration TICK = Duration.ofSeconds(1);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
-    private static final int CLOSE_POLL_MILLIS = 20;
+    private static final Duration CLOSE_POLL_INTERVAL = Duration.ofMillis(20);
     private static final int MAX_QUEUED_VALIDATIONS = 256;
     private static final StreamError SHUTDOWN =
             StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, "this node is stopping; connect to another node");
@@ -125,7 +125,8 @@ public final class Federation implements FederationAdminOperations {
                 new ReplicatedHandledStanzaCounts(cluster, loop, standby::replicateCount),
                 new FederationMeters(host.registry()),
                 new LinkedHashSet<>());
-        this.links = new OutboundLinks(services, cluster, standby, host.registry());
+        this.links =
+                new OutboundLinks(services, cluster, standby, settings.connector(), settings.random(), host.registry());
         this.port = new FederationPortListener(
                 services, settings, links, loops, new BackgroundTaskHealth("federation-port", host.registry()));
     }
@@ -295,7 +296,7 @@ public final class Federation implements FederationAdminOperations {
                 subscriptions.forEach(ListenerRegistration::close);
                 updatePort()
                         .whenComplete(
-                                (done, failed) -> finishClosing(System.nanoTime() + CLOSE_TIMEOUT.toNanos(), closed));
+                                (done, failed) -> finishClosing(services.nanos() + CLOSE_TIMEOUT.toNanos(), closed));
             });
         } catch (RejectedExecutionException stopped) {
             closed.complete(null);
@@ -311,7 +312,7 @@ public final class Federation implements FederationAdminOperations {
      * deadline. Then completes {@code closed}.
      */
     private void finishClosing(long deadlineNanos, CompletableFuture<Void> closed) {
-        boolean overdue = System.nanoTime() - deadlineNanos > 0;
+        boolean overdue = services.nanos() - deadlineNanos > 0;
         if (overdue || !host.cluster().serving() || !links.handOver()) {
             closeInboundStreams();
             boolean flushed = links.status().stream().noneMatch(link -> link.connected() && link.queuedStanzas() > 0);
@@ -324,6 +325,6 @@ public final class Federation implements FederationAdminOperations {
                 return;
             }
         }
-        services.loop().schedule(() -> finishClosing(deadlineNanos, closed), CLOSE_POLL_MILLIS, TimeUnit.MILLISECONDS);
+        services.after(CLOSE_POLL_INTERVAL, () -> finishClosing(deadlineNanos, closed));
     }
 }

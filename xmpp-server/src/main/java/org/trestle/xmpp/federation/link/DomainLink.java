@@ -2,13 +2,12 @@ package org.trestle.xmpp.federation.link;
 
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
@@ -18,7 +17,7 @@ import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.federation.link.LinkOwnerNodeStore.Owner;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.session.FederationMeters.Event;
-import org.trestle.xmpp.federation.session.ServerSession;
+import org.trestle.xmpp.federation.session.OutboundStream;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Stanza;
@@ -71,12 +70,12 @@ final class DomainLink {
      */
     private final StanzaBuffer fromLog;
 
-    private final Set<StanzaSource> pausedSources = new HashSet<>(0);
+    private final Set<StanzaSource> pausedSources = new LinkedHashSet<>(0);
     private @Nullable Owner owner;
     private @Nullable LinkSender sender;
     private @Nullable OutboundQueue replica;
     private @Nullable NodeId replicaSource;
-    private @Nullable ServerSession reverseStream;
+    private @Nullable OutboundStream reverseStream;
     /** Whether the node that owns the link is unreachable, or the cluster has declared it lost. */
     private boolean ownerLost;
 
@@ -205,16 +204,11 @@ final class DomainLink {
 
     private void hold() {
         holds++;
-        services.federation
-                .loop()
-                .schedule(
-                        () -> {
-                            services.cluster.bus().returnFramesNow();
-                            holds--;
-                            advance();
-                        },
-                        SETTLE_DELAY.toMillis(),
-                        TimeUnit.MILLISECONDS);
+        services.federation.after(SETTLE_DELAY, () -> {
+            services.cluster.bus().returnFramesNow();
+            holds--;
+            advance();
+        });
     }
 
     /**
@@ -277,7 +271,7 @@ final class DomainLink {
                 sender = null;
                 if (next == null || !next.hasReplica()) {
                     // These stanzas are sent before buffered ones that were numbered earlier.
-                    StanzaSequence resent = new StanzaSequence();
+                    StanzaSequence resent = new StanzaSequence(services.random);
                     long now = services.federation.nanos();
                     unacknowledged.forEach(
                             stanza -> buffer.addReturned(resent.next(stanza.stanza(), stanza.principal(), now)));
@@ -438,7 +432,7 @@ final class DomainLink {
     }
 
     /** Makes a bidirectional stream that the peer has opened available for outbound stanzas. */
-    void offer(ServerSession stream) {
+    void offer(OutboundStream stream) {
         reverseStream = stream;
         if (sender != null) {
             sender.connect();
@@ -447,7 +441,7 @@ final class DomainLink {
         }
     }
 
-    private @Nullable ServerSession reverseStream() {
+    private @Nullable OutboundStream reverseStream() {
         if (reverseStream != null && !reverseStream.isOpen()) {
             reverseStream = null;
         }

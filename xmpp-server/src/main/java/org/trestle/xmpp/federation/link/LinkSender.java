@@ -10,11 +10,9 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.federation.connect.ConnectionStepResult;
-import org.trestle.xmpp.federation.connect.EstablishedStream;
-import org.trestle.xmpp.federation.connect.OutboundConnector;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.session.FederationMeters.Event;
-import org.trestle.xmpp.federation.session.ServerSession;
+import org.trestle.xmpp.federation.session.OutboundStream;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -39,8 +37,8 @@ final class LinkSender {
     private final OutboundQueue queue;
     private final QueueReplicator replicator;
     private final BooleanSupplier keptAlive;
-    private final Supplier<@Nullable ServerSession> reverseStream;
-    private @Nullable ServerSession session;
+    private final Supplier<@Nullable OutboundStream> reverseStream;
+    private @Nullable OutboundStream session;
     private @Nullable OutboundQueueWriter writer;
     private @Nullable ConnectionStepResult failure;
     private long failingSinceNanos;
@@ -63,7 +61,7 @@ final class LinkSender {
             DomainPair pair,
             OutboundQueue queue,
             BooleanSupplier keptAlive,
-            Supplier<@Nullable ServerSession> reverseStream) {
+            Supplier<@Nullable OutboundStream> reverseStream) {
         this.services = services;
         this.pair = pair;
         this.queue = queue;
@@ -139,7 +137,7 @@ final class LinkSender {
         // Reuse a bidirectional stream that the peer has opened. A resumable one is used only after this node's own
         // attempt to connect has failed. The peer controls the resumption of that stream, and does not take this link's
         // queue into account.
-        ServerSession reverse = reverseStream.get();
+        OutboundStream reverse = reverseStream.get();
         if (reverse == null) {
             cancelGracePeriod();
         }
@@ -149,7 +147,7 @@ final class LinkSender {
             startWriting(reverse, false);
         } else if (!connecting && retry == null && (!queue.stanzas().isEmpty() || keptAlive.getAsBoolean())) {
             connecting = true;
-            OutboundConnector.connect(services.federation.connections(), pair, new ConnectListener(), false);
+            services.connector.connect(services.federation, pair, this::established, this::connectFailed);
         }
     }
 
@@ -179,37 +177,32 @@ final class LinkSender {
         }
     }
 
-    private final class ConnectListener implements OutboundConnector.Listener {
-        @Override
-        public void established(EstablishedStream stream) {
-            connecting = false;
-            if (session != null
-                    || stopped
-                    || handingOver
-                    || !services.federation.connections().allows(pair.remote())) {
-                stream.connection().close(null, "the connection is no longer needed");
-                return;
-            }
-            services.federation.meters().count(Event.CONNECTED);
-            ServerSession opened = new ServerSession(services.federation, stream);
-            session = opened;
-            opened.initiate(new SessionListener(opened), queue.resumptionId());
+    private void established(OutboundStream stream) {
+        connecting = false;
+        if (session != null
+                || stopped
+                || handingOver
+                || !services.federation.connections().allows(pair.remote())) {
+            stream.closeGracefully(null, "the connection is no longer needed");
+            return;
         }
+        services.federation.meters().count(Event.CONNECTED);
+        session = stream;
+        stream.initiate(new SessionListener(stream), queue.resumptionId());
+    }
 
-        @Override
-        public void failed(ConnectionStepResult step) {
-            connecting = false;
-            services.federation.meters().count(Event.CONNECT_FAILED);
-            if (session == null && !stopped) {
-                handleFailure(step);
-            }
+    private void connectFailed(ConnectionStepResult step) {
+        connecting = false;
+        services.federation.meters().count(Event.CONNECT_FAILED);
+        if (session == null && !stopped) {
+            handleFailure(step);
         }
     }
 
-    private final class SessionListener implements ServerSession.Listener {
-        private final ServerSession own;
+    private final class SessionListener implements OutboundStream.Listener {
+        private final OutboundStream own;
 
-        SessionListener(ServerSession own) {
+        SessionListener(OutboundStream own) {
             this.own = own;
         }
 
@@ -263,10 +256,10 @@ final class LinkSender {
         }
     }
 
-    private void startWriting(ServerSession ready, boolean resumed) {
+    private void startWriting(OutboundStream ready, boolean resumed) {
         cancelGracePeriod();
         if (!resumed) {
-            replicator.startStream(ready.stream().initiated() ? ready.resumptionId() : null);
+            replicator.startStream(ready.isInitiated() ? ready.resumptionId() : null);
         }
         if (failure != null || !hasConnected) {
             LOG.info("federation link from {} to {} is up", pair.local(), pair.remote());
@@ -305,8 +298,8 @@ final class LinkSender {
         }
     }
 
-    private @Nullable ServerSession detach() {
-        ServerSession last = session;
+    private @Nullable OutboundStream detach() {
+        OutboundStream last = session;
         if (writer != null) {
             writer.stop();
         }
@@ -369,7 +362,7 @@ final class LinkSender {
         cancelRetry();
         retryDelay = FIRST_RETRY_DELAY;
         if (!services.federation.connections().allows(pair.remote())) {
-            ServerSession last = detach();
+            OutboundStream last = detach();
             if (last != null) {
                 last.close(StreamError.of(
                         StreamError.Condition.POLICY_VIOLATION,
@@ -464,8 +457,8 @@ final class LinkSender {
     }
 
     private void closeStream(String reason) {
-        ServerSession last = detach();
-        if (last != null && last.resumptionId() != null && last.stream().initiated() && handedOver) {
+        OutboundStream last = detach();
+        if (last != null && last.resumptionId() != null && last.isInitiated() && handedOver) {
             last.abort(reason);
         } else if (last != null) {
             last.closeGracefully(null, reason);

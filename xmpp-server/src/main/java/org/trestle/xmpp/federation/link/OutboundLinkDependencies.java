@@ -4,6 +4,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.budget.BudgetShares;
@@ -38,6 +39,8 @@ final class OutboundLinkDependencies {
     final StandbyNodeFrameSender standby;
     final BudgetShares budget;
     final BackgroundTaskHealth claims;
+    final LinkConnector connector;
+    final RandomGenerator random;
 
     /**
      * This node's outbound links whose remote server has been unreachable for longer than a stanza may wait in the
@@ -46,26 +49,32 @@ final class OutboundLinkDependencies {
     final Set<DomainPair> unreachable = ConcurrentHashMap.newKeySet();
 
     /** Numbers the stanzas that this node routes, unless they carry a sequence number of their sender. */
-    final StanzaSequence routedSequence = new StanzaSequence();
+    final StanzaSequence routedSequence;
 
     /**
      * Numbers the unavailable presence that this node's links generate for ended sessions. Such presence enters a link's
      * queue directly, and so overtakes the routed stanzas that are buffered during a failover.
      */
-    final StanzaSequence sessionEndSequence = new StanzaSequence();
+    final StanzaSequence sessionEndSequence;
 
     OutboundLinkDependencies(
             S2sSessionDependencies federation,
             Cluster cluster,
             StandbyNodeFrameSender standby,
             ResourceBudget budget,
-            BackgroundTaskHealth claims) {
+            BackgroundTaskHealth claims,
+            LinkConnector connector,
+            RandomGenerator random) {
         this.federation = federation;
         this.cluster = cluster;
         this.owners = new LinkOwnerNodeStore(cluster.tables());
         this.standby = standby;
         this.budget = budget.perPrincipal();
         this.claims = claims;
+        this.connector = connector;
+        this.random = random;
+        this.routedSequence = new StanzaSequence(random);
+        this.sessionEndSequence = new StanzaSequence(random);
     }
 
     long maxQueueBytes() {

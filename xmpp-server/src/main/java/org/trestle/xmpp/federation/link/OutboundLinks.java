@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -90,6 +91,8 @@ public final class OutboundLinks implements FederationGateway {
             S2sSessionDependencies federation,
             Cluster cluster,
             StandbyNodeFrameSender standby,
+            LinkConnector connector,
+            RandomGenerator random,
             MeterRegistry registry) {
         this.federation = federation;
         this.services = new OutboundLinkDependencies(
@@ -98,7 +101,9 @@ public final class OutboundLinks implements FederationGateway {
                 standby,
                 new ResourceBudget(
                         LimitedResource.FEDERATION_QUEUES, LimitedResource.FEDERATION_QUEUES.heapBytes(), registry),
-                new BackgroundTaskHealth("federation-links", registry));
+                new BackgroundTaskHealth("federation-links", registry),
+                connector,
+                random);
         this.linkShares = new ResourceBudget(LimitedResource.FEDERATION_LINKS, maxLinks(), registry).perPrincipal();
     }
 

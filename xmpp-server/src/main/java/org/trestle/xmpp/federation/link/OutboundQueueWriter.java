@@ -1,9 +1,10 @@
 package org.trestle.xmpp.federation.link;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
-import org.trestle.xmpp.federation.session.ServerSession;
+import org.trestle.xmpp.federation.session.OutboundStream;
 
 /**
  * Writes a link's queue to one stream, and removes the stanzas that the peer has acknowledged. Without stream management, a
@@ -17,7 +18,7 @@ final class OutboundQueueWriter {
     private static final long REQUEST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final OutboundLinkDependencies services;
-    private final ServerSession session;
+    private final OutboundStream session;
     private final QueueReplicator replicator;
     private final Deque<QueuedStanza> unsent;
 
@@ -30,16 +31,20 @@ final class OutboundQueueWriter {
     private boolean requestScheduled;
     private boolean unrequested;
     private boolean stopped;
-    private long requestNanos = System.nanoTime() - REQUEST_INTERVAL_NANOS;
+    private long requestNanos;
     private long progressNanos;
 
     OutboundQueueWriter(
-            OutboundLinkDependencies services, ServerSession session, OutboundQueue queue, QueueReplicator replicator) {
+            OutboundLinkDependencies services,
+            OutboundStream session,
+            OutboundQueue queue,
+            QueueReplicator replicator) {
         this.services = services;
         this.session = session;
         this.replicator = replicator;
         this.unsent = new ArrayDeque<>(queue.stanzas().all());
         this.progressNanos = services.federation.nanos();
+        this.requestNanos = progressNanos - REQUEST_INTERVAL_NANOS;
     }
 
     void add(QueuedStanza stanza) {
@@ -64,7 +69,7 @@ final class OutboundQueueWriter {
         // On a resumable stream, write a stanza only after it has been replicated to the standby node. When the standby
         // resumes the stream, the peer reports only how many stanzas it has received. That count is usable only if the
         // replica contains every stanza that was written.
-        boolean withhold = replicator.hasReplica() && session.stream().initiated() && session.resumptionId() != null;
+        boolean withhold = replicator.hasReplica() && session.isInitiated() && session.resumptionId() != null;
         int written = 0;
         while (!unsent.isEmpty() && (!withhold || written < replicated) && session.isWritable()) {
             session.send(unsent.remove().stanza());
@@ -94,7 +99,7 @@ final class OutboundQueueWriter {
         if (requestScheduled || !unrequested) {
             return;
         }
-        long now = System.nanoTime();
+        long now = services.federation.nanos();
         long delay = requestNanos + REQUEST_INTERVAL_NANOS - now;
         if (delay <= 0) {
             requestNanos = now;
@@ -102,15 +107,10 @@ final class OutboundQueueWriter {
             session.requestAcknowledgement();
         } else {
             requestScheduled = true;
-            services.federation
-                    .loop()
-                    .schedule(
-                            () -> {
-                                requestScheduled = false;
-                                requestAcknowledgement();
-                            },
-                            delay,
-                            TimeUnit.NANOSECONDS);
+            services.federation.after(Duration.ofNanos(delay), () -> {
+                requestScheduled = false;
+                requestAcknowledgement();
+            });
         }
     }
 

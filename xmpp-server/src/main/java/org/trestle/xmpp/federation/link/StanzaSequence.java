@@ -1,8 +1,9 @@
 package org.trestle.xmpp.federation.link;
 
+import java.util.HexFormat;
+import java.util.random.RandomGenerator;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
 
 /**
  * Assigns the sequence numbers by which a link's owner detects duplicates. The owner drops a stanza whose number is far
@@ -10,8 +11,12 @@ import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
  * must therefore belong to different sequences. Not thread-safe.
  */
 final class StanzaSequence {
-    private final String id = "node-" + StreamLevelXmlBuilder.newId().substring(0, 12);
+    private final String id;
     private int number;
+
+    StanzaSequence(RandomGenerator random) {
+        this.id = "node-" + HexFormat.of().toHexDigits(random.nextLong(), 12);
+    }
 
     QueuedStanza next(Stanza stanza, Principal principal, long nowNanos) {
         return new QueuedStanza(stanza, principal, id, ++number, 0, nowNanos);

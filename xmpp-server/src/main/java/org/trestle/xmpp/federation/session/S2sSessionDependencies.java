@@ -39,7 +39,7 @@ public record S2sSessionDependencies(
 
     /** Runs a task on the event loop after a delay. */
     public Timers.Timer after(Duration delay, Runnable task) {
-        return endpoints.timers().after(delay, () -> execute(task));
+        return endpoints.timers().on(loop()).after(delay, () -> execute(task));
     }
 
     /** Queues a task on the event loop. The task is dropped if the loop has shut down. Thread-safe. */

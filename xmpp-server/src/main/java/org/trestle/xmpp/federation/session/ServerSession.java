@@ -28,7 +28,7 @@ import org.trestle.xmpp.xml.Token;
  * resends stanzas after a failover, the recipients use these numbers to drop the duplicates, as they do for a resuming
  * client.
  */
-public final class ServerSession implements ServerConnection.Handler {
+public final class ServerSession implements ServerConnection.Handler, OutboundStream {
     private static final Duration NEGOTIATION_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration KEEPALIVE_INTERVAL = Duration.ofSeconds(60);
     private static final Duration IDLE_TIMEOUT = Duration.ofHours(1);
@@ -37,32 +37,6 @@ public final class ServerSession implements ServerConnection.Handler {
 
     /** The number of bytes added to the size of a non-stanza element when it is counted against the rate limit. */
     private static final int NONZA_BYTES = 20;
-
-    /**
-     * Receives the events that the sender of outbound stanzas needs from this stream, such as acknowledgements and its
-     * closing.
-     */
-    public interface Listener {
-        /**
-         * Reports the peer's handled count for the previous stream, which it sends in answer to a resumption request.
-         * Returns false if the count does not match the stanzas that were sent.
-         */
-        boolean previousCount(int count);
-
-        /** Reports that stanzas may be sent on a stream that this server has initiated. */
-        void ready(boolean resumed);
-
-        /** Reports that the peer has acknowledged this many more stanzas. */
-        void acknowledged(int stanzas);
-
-        void writable();
-
-        /**
-         * @param rejected whether the peer ended the stream with an error that blames this server's output, such as
-         *     {@code policy-violation}
-         */
-        void closed(String reason, boolean rejected);
-    }
 
     private enum Management {
         OFF,
@@ -116,7 +90,7 @@ public final class ServerSession implements ServerConnection.Handler {
         reverseOffer = stream.bidirectional() ? offer : null;
     }
 
-    /** Enables stream management on a stream that this server has initiated, or resumes the previous stream. */
+    @Override
     public void initiate(Listener outbound, @Nullable String previousId) {
         listener = outbound;
         if (!stream.offersManagement()) {
@@ -137,7 +111,7 @@ public final class ServerSession implements ServerConnection.Handler {
         });
     }
 
-    /** Sets the listener for outbound stanzas on a bidirectional stream that the peer has initiated. */
+    @Override
     public void listen(Listener outbound) {
         listener = outbound;
     }
@@ -337,6 +311,7 @@ public final class ServerSession implements ServerConnection.Handler {
         }
     }
 
+    @Override
     public void send(Stanza stanza) {
         sent++;
         sentTotal++;
@@ -344,24 +319,32 @@ public final class ServerSession implements ServerConnection.Handler {
         connection.send(stanza);
     }
 
+    @Override
     public void requestAcknowledgement() {
         connection.sendXml(ServerStreamElements.management("r", ""));
     }
 
+    @Override
     public boolean isWritable() {
         return !closing && connection.isWritable();
     }
 
+    @Override
     public boolean isOpen() {
         return !closing && connection.isOpen();
     }
 
-    /** Returns whether the peer acknowledges stanzas. */
+    @Override
+    public boolean isInitiated() {
+        return stream.initiated();
+    }
+
+    @Override
     public boolean isManaged() {
         return management == Management.ON;
     }
 
-    /** Returns the ID with which the initiating server can resume the stream, or null. */
+    @Override
     public @Nullable String resumptionId() {
         return isManaged() ? resumptionId : null;
     }
@@ -405,6 +388,7 @@ public final class ServerSession implements ServerConnection.Handler {
      * Ends the stream without losing inbound stanzas. With stream management, a final acknowledgement tells the peer
      * which stanzas were handled. Without it, the server keeps handling stanzas until the peer closes its side.
      */
+    @Override
     public void closeGracefully(@Nullable StreamError error, String reason) {
         if (closing) {
             return;
@@ -419,12 +403,12 @@ public final class ServerSession implements ServerConnection.Handler {
         acknowledge(() -> connection.close(error, reason));
     }
 
-    /** Ends the stream and handles no further input. */
+    @Override
     public void close(StreamError error) {
         connection.close(error, String.valueOf(error.text()));
     }
 
-    /** Closes the connection without ending the stream, so that it can be resumed. */
+    @Override
     public void abort(String reason) {
         connection.abort(reason);
     }

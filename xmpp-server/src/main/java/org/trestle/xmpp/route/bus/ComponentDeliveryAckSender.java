@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.time.Timers;
 
 /**
  * Sends delivery receipts to other nodes for their stanzas that were written to components on this node. Each event
@@ -17,13 +18,14 @@ public final class ComponentDeliveryAckSender {
      */
     private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private static final class Pending {
+    private final class Pending {
         final Map<NodeId, Map<Long, Integer>> numbersByQueue = new HashMap<>();
-        long last = System.nanoTime() - MIN_INTERVAL_NANOS;
+        long last = timers.nanos() - MIN_INTERVAL_NANOS;
         boolean scheduled;
     }
 
     private final RoutingFrameSender link;
+    private final Timers timers;
     private final FastThreadLocal<Pending> pending = new FastThreadLocal<>() {
         @Override
         protected Pending initialValue() {
@@ -31,8 +33,9 @@ public final class ComponentDeliveryAckSender {
         }
     };
 
-    public ComponentDeliveryAckSender(RoutingFrameSender link) {
+    public ComponentDeliveryAckSender(RoutingFrameSender link, Timers timers) {
         this.link = link;
+        this.timers = timers;
     }
 
     /**
@@ -56,7 +59,7 @@ public final class ComponentDeliveryAckSender {
         if (now.numbersByQueue.isEmpty() || now.scheduled) {
             return;
         }
-        long wait = now.last + MIN_INTERVAL_NANOS - System.nanoTime();
+        long wait = now.last + MIN_INTERVAL_NANOS - timers.nanos();
         if (wait <= 0) {
             sendNow();
         } else {
@@ -69,7 +72,7 @@ public final class ComponentDeliveryAckSender {
         Pending now = pending.get();
         now.scheduled = false;
         if (!now.numbersByQueue.isEmpty()) {
-            now.last = System.nanoTime();
+            now.last = timers.nanos();
             now.numbersByQueue.forEach(
                     (node, numbersByQueue) -> link.sendReceipts(node, new Frame.Receipts(numbersByQueue)));
             now.numbersByQueue.clear();

@@ -56,7 +56,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         this.cluster = parts.cluster();
         this.link = link;
         ClusterSessionDirectory directory = cluster.directory();
-        receipts = new ComponentDeliveryAckSender(link);
+        receipts = new ComponentDeliveryAckSender(link, parts.timers());
         reconnectBuffer = new ComponentReconnectBuffer(
                 directory,
                 new DrainingNodes(cluster.tables()),
