@@ -12,16 +12,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.testing.Repository;
 
 /** Checks that the classes and members which the architecture page names in backticks exist. */
 final class ArchitecturePageTest {
-    private static final Path PAGE = Path.of("../docs/contributing/architecture.md");
-    private static final List<String> MODULES =
-            List.of("cluster", "component-auth", "turn-relay", "xmpp-server", "deploy");
+    private static final Path PAGE = Repository.file("docs/contributing/architecture.md");
 
     /** Matches {@code Router}, {@code Endpoint.commit} and {@code XmppFeatureCatalog.all()}. */
     private static final Pattern REFERENCE = Pattern.compile("`([A-Z]\\w*[a-z]\\w*)(?:\\.(\\w+))?(?:\\(\\))?`");
@@ -30,13 +28,9 @@ final class ArchitecturePageTest {
 
     @BeforeEach
     void findSources() throws IOException {
-        for (String module : MODULES) {
-            try (Stream<Path> files = Files.walk(Path.of("..", module, "src"))) {
-                files.filter(file -> file.toString().endsWith(".java"))
-                        .forEach(file -> sources.computeIfAbsent(
-                                        file.getFileName().toString(), name -> new ArrayList<>())
-                                .add(file));
-            }
+        for (Path file : Repository.javaFiles("src")) {
+            sources.computeIfAbsent(file.getFileName().toString(), name -> new ArrayList<>())
+                    .add(file);
         }
     }
 

@@ -17,7 +17,7 @@ public final class GeneratedPage {
     private boolean inTable;
 
     public GeneratedPage(String name, String title, String introduction) {
-        file = Path.of("../docs/reference", name);
+        file = Repository.file("docs/reference/" + name);
         text.append("<!-- Generated from the code. See CONTRIBUTING.md before you edit this page. -->\n\n# ")
                 .append(title)
                 .append("\n\n")

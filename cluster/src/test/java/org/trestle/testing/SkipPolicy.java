@@ -3,7 +3,6 @@ package org.trestle.testing;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
@@ -15,7 +14,7 @@ import org.opentest4j.TestAbortedException;
  * the test. JUnit loads this extension in every module.
  */
 public final class SkipPolicy implements TestExecutionExceptionHandler, LifecycleMethodExecutionExceptionHandler {
-    private static final Path ALLOWED_SKIPS = Path.of("../.ci/allowed-skips");
+    private static final String ALLOWED_SKIPS = ".ci/allowed-skips";
 
     private final boolean strict;
 
@@ -62,7 +61,7 @@ public final class SkipPolicy implements TestExecutionExceptionHandler, Lifecycl
 
     private static List<String> allowed() {
         try {
-            return Files.readAllLines(ALLOWED_SKIPS).stream()
+            return Files.readAllLines(Repository.file(ALLOWED_SKIPS)).stream()
                     .map(line -> line.split(" ")[0])
                     .toList();
         } catch (IOException unreadable) {

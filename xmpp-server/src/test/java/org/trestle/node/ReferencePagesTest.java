@@ -25,6 +25,7 @@ import org.trestle.node.manual.OptionReference;
 import org.trestle.node.web.api.CommandRoute;
 import org.trestle.node.web.v1.ApiV1Operation;
 import org.trestle.testing.GeneratedPage;
+import org.trestle.testing.Repository;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.xmpp.server.DeclaredHandlers;
 
@@ -141,8 +142,7 @@ final class ReferencePagesTest {
         page.row("Type", "Meaning");
         Matcher constant = Pattern.compile(
                         "(?s)/\\*\\*((?:(?!\\*/).)*)\\*/\\s*public static final String \\w+ = \"(\\w+)\"")
-                .matcher(Files.readString(
-                        Path.of("src/main/java", Alarm.class.getName().replace('.', '/') + ".java")));
+                .matcher(Files.readString(Repository.source(Alarm.class)));
         int described = 0;
         for (; constant.find(); described++) {
             String meaning =
@@ -173,14 +173,9 @@ final class ReferencePagesTest {
         Pattern registration = Pattern.compile(
                 "(?:\\b(?:counter|gauge|count|timer)\\(|(?:Gauge|Counter)\\.builder\\(|_METER =)\\s*\"((?!trestle)[a-z]+\\.[a-z.-]+)\"");
         Set<String> registered = new TreeSet<>();
-        for (String module : List.of("../cluster", ".")) {
-            try (Stream<Path> files = Files.walk(Path.of(module, "src/main/java"))) {
-                for (Path file : files.filter(Files::isRegularFile).toList()) {
-                    registration
-                            .matcher(Files.readString(file))
-                            .results()
-                            .forEach(name -> registered.add(name.group(1)));
-                }
+        for (Path file : Repository.javaFiles("src/main")) {
+            if (!file.startsWith(Repository.file("deploy"))) {
+                registration.matcher(Files.readString(file)).results().forEach(name -> registered.add(name.group(1)));
             }
         }
         EnumSet.complementOf(EnumSet.of(RelayCounters.Count.ALLOCATIONS_NOW))

@@ -20,10 +20,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.node.console.CommandMatcher;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.testing.Repository;
 
 /** Every console command that a message, a page or a text suggests must exist, with the options that it names. */
 final class SuggestedCommandsExistTest {
-    private static final Path WEB = Path.of("src/main/resources/web");
+    private static final Path WEB = Repository.file("xmpp-server/src/main/resources/web");
     private static final List<ConsoleCommand<?>> COMMANDS =
             NodeSubsystems.described().commands();
     private static final CommandMatcher MATCHER = new CommandMatcher(COMMANDS);
@@ -91,7 +92,7 @@ final class SuggestedCommandsExistTest {
                 source.replaceAll("(?<!\\\\)\"\\s*\\+\\s*\"", "").replaceAll("(?<!\\\\)\"\\s*\\+[^\";]+\\+\\s*\"", "…");
         assertExist(
                 Path.of(".."),
-                "\\.\\./[a-z-]+/src/main/java/.*\\.java",
+                "\\.\\./([a-z-]+/){1,2}src/main/java/.*\\.java",
                 joinLiterals,
                 "\\\\\"" + COMMAND + "[^\"\\\\\n]*)\\\\\"",
                 200);

@@ -10,13 +10,14 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
+import org.trestle.testing.Repository;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 
 /** Checks that the manual's list of supported specifications matches the code. */
 final class XmppFeatureCatalogTest {
-    private static final Path DOCUMENT = Path.of("../docs/reference/xeps.md");
-    private static final Path DOAP = Path.of("../docs/reference/trestle.doap");
+    private static final Path DOCUMENT = Repository.file("docs/reference/xeps.md");
+    private static final Path DOAP = Repository.file("docs/reference/trestle.doap");
 
     @Test
     void theDocumentIsUpToDate() throws IOException {

@@ -35,10 +35,11 @@ import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.web.TestHttpServer;
 import org.trestle.node.web.join.BrowserFailoverHosts;
+import org.trestle.testing.Repository;
 
 /** Tests how the page files are served, and checks rules for their content. */
 final class PageRouteTest {
-    private static final Path FILES = Path.of("src/main/resources/web");
+    private static final Path FILES = Repository.file("xmpp-server/src/main/resources/web");
     /** The size limit of a page in bytes, including everything that it may load. */
     private static final int BUDGET = 200_000;
 
