@@ -1,9 +1,11 @@
 package org.trestle.store;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.CategorizedFailure;
+import org.trestle.auth.ErrorCategory;
 
 /** A read or write that the store refuses or cannot complete. Its message can be shown to a client. */
-public final class StoreException extends RuntimeException {
+public final class StoreException extends RuntimeException implements CategorizedFailure {
     private static final long serialVersionUID = 1L;
 
     /** The reasons why a read or write can fail. Each constant names the stanza error that a client should receive. */
@@ -39,5 +41,15 @@ public final class StoreException extends RuntimeException {
 
     public Reason reason() {
         return reason;
+    }
+
+    @Override
+    public ErrorCategory category() {
+        return ErrorCategory.BUSY;
+    }
+
+    @Override
+    public String operatorMessage() {
+        return getMessage() + " (\"xmpp store status\" shows the store of each node)";
     }
 }

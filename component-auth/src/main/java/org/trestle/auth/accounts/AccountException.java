@@ -1,9 +1,10 @@
 package org.trestle.auth.accounts;
 
+import org.trestle.auth.CategorizedFailure;
 import org.trestle.auth.ErrorCategory;
 
 /** An account command failed. The message says what failed, why, and which command to run next. */
-public final class AccountException extends Exception {
+public final class AccountException extends Exception implements CategorizedFailure {
     private static final long serialVersionUID = 1L;
 
     private final ErrorCategory category;
@@ -17,6 +18,7 @@ public final class AccountException extends Exception {
         this.category = category;
     }
 
+    @Override
     public ErrorCategory category() {
         return category;
     }

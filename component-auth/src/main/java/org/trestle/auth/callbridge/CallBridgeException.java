@@ -1,9 +1,10 @@
 package org.trestle.auth.callbridge;
 
+import org.trestle.auth.CategorizedFailure;
 import org.trestle.auth.ErrorCategory;
 
 /** A call bridge command failed. The message says what failed, why, and which command to run next. */
-public final class CallBridgeException extends Exception {
+public final class CallBridgeException extends Exception implements CategorizedFailure {
     private static final long serialVersionUID = 1L;
 
     private final ErrorCategory category;
@@ -17,6 +18,7 @@ public final class CallBridgeException extends Exception {
         this.category = category;
     }
 
+    @Override
     public ErrorCategory category() {
         return category;
     }

@@ -6,9 +6,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import org.trestle.auth.CategorizedFailure;
 import org.trestle.auth.ErrorCategory;
-import org.trestle.auth.accounts.AccountException;
-import org.trestle.auth.callbridge.CallBridgeException;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.FailureCauses;
@@ -16,8 +15,6 @@ import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.store.StoreException;
-import org.trestle.xmpp.feature.calls.space.MeetingSpaceException;
 
 /** Blocks a console thread until an asynchronous operation completes, and converts failures to operator messages. */
 public final class Await {
@@ -117,20 +114,8 @@ public final class Await {
                     failure.getMessage() + " (\"xmpp cluster status\" shows which nodes are up)",
                     failure);
         }
-        if (failure instanceof AccountException account) {
-            return new ConsoleException(account.category(), String.valueOf(account.getMessage()), account);
-        }
-        if (failure instanceof CallBridgeException callBridge) {
-            return new ConsoleException(callBridge.category(), String.valueOf(callBridge.getMessage()), callBridge);
-        }
-        if (failure instanceof MeetingSpaceException space) {
-            return new ConsoleException(space.category(), String.valueOf(space.getMessage()), space);
-        }
-        if (failure instanceof StoreException) {
-            return new ConsoleException(
-                    ErrorCategory.BUSY,
-                    failure.getMessage() + " (\"xmpp store status\" shows the store of each node)",
-                    failure);
+        if (failure instanceof CategorizedFailure refused) {
+            return new ConsoleException(refused.category(), refused.operatorMessage(), failure);
         }
         if (failure instanceof MembershipException) {
             return new ConsoleException(ErrorCategory.CONFLICT, String.valueOf(failure.getMessage()), failure);

@@ -1,10 +1,11 @@
 package org.trestle.xmpp.feature.calls.space;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.CategorizedFailure;
 import org.trestle.auth.ErrorCategory;
 
 /** A refused change of a space, a live call or the guest policy. The message is written for an operator. */
-public final class MeetingSpaceException extends RuntimeException {
+public final class MeetingSpaceException extends RuntimeException implements CategorizedFailure {
     private static final long serialVersionUID = 1L;
 
     private final ErrorCategory category;
@@ -20,6 +21,7 @@ public final class MeetingSpaceException extends RuntimeException {
         this.field = field;
     }
 
+    @Override
     public ErrorCategory category() {
         return category;
     }
