@@ -11,8 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.xml.Element;
 
 /** Reads and writes the JSON in stanzas, and in rows that store data from clients. */
 public final class Json {
@@ -26,35 +24,6 @@ public final class Json {
     }
 
     private Json() {}
-
-    /** Returns a {@code json-message} element that contains the object. */
-    public static Element message(Members members) {
-        return messageElement(object(members)).build();
-    }
-
-    /**
-     * Returns a {@code json-message} element that also names the room in a {@code room} attribute. The focus reads the
-     * room from that attribute, not from the JSON.
-     */
-    public static Element message(BareJid room, Members members) {
-        return messageElement(object(members))
-                .attribute("room", room.toString())
-                .build();
-    }
-
-    /** Returns a {@code json-message} element that contains an existing object. */
-    public static Element message(Map<String, @Nullable Object> object) {
-        return messageElement(text(object)).build();
-    }
-
-    /**
-     * Builds a {@code json-message} element in which every ampersand is written as a JSON Unicode escape. Clients
-     * resolve XML entities a second time before they parse the JSON. Without the escape, user text that spells the
-     * entity for a quotation mark could end a JSON string early.
-     */
-    private static Element.Builder messageElement(String json) {
-        return Element.of("json-message", JitsiProtocolConstants.NAMESPACE).text(json.replace("&", "\\u0026"));
-    }
 
     /** Serializes one object. */
     public static String object(Members members) {

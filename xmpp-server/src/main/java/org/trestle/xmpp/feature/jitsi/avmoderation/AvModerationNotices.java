@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.Json;
+import org.trestle.xmpp.feature.jitsi.JsonMessage;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
 
@@ -18,7 +19,7 @@ record AvModerationNotices(BareJid room, String media) {
 
     /** Builds the notification for all occupants that moderation has been enabled or disabled. */
     Element enabled(MediaModeration now) {
-        return Json.message(json -> {
+        return JsonMessage.of(json -> {
             writeHeader(json);
             json.writeBooleanField("enabled", now.enabled());
             json.writeStringField("actor", now.actor());
@@ -27,7 +28,7 @@ record AvModerationNotices(BareJid room, String media) {
 
     /** Builds the notification that tells the moderators and the focus which participants may unmute. */
     Element whitelist(MediaModeration now, boolean removed) {
-        return Json.message(json -> {
+        return JsonMessage.of(json -> {
             writeHeader(json);
             json.writeObjectFieldStart("whitelists");
             json.writeFieldName(media);
@@ -45,7 +46,7 @@ record AvModerationNotices(BareJid room, String media) {
      * @param by the moderator who asks the participant to unmute, or null
      */
     Element approved(boolean allowed, @Nullable String by) {
-        return Json.message(json -> {
+        return JsonMessage.of(json -> {
             writeHeader(json);
             json.writeBooleanField(allowed ? "approved" : "removed", true);
             if (by != null) {

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.jitsi.Json;
+import org.trestle.xmpp.feature.jitsi.JsonMessage;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.RoomListener;
 import org.trestle.xmpp.jid.BareJid;
@@ -104,7 +105,7 @@ final class BreakoutNotifier implements RoomListener {
                                 "jid", room.toString(),
                                 "name", name,
                                 "participants", participants(room))));
-        Element update = Json.message(Json.of(
+        Element update = JsonMessage.of(Json.of(
                 "type",
                 BreakoutService.TYPE,
                 "event",

@@ -8,6 +8,7 @@ import org.trestle.xmpp.feature.jitsi.JitsiService;
 import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
+import org.trestle.xmpp.feature.jitsi.JsonMessage;
 import org.trestle.xmpp.feature.jitsi.ParticipantServiceRequest;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
@@ -179,7 +180,7 @@ public final class BreakoutService implements JitsiService {
                 if (each.jid().toString().equals(participantJid)) {
                     Map<String, @Nullable Object> event =
                             Json.of("type", TYPE, "event", ACTION + "move-to-room", "roomJid", target.toString());
-                    meetings().send(this, room, each, Json.message(event));
+                    meetings().send(this, room, each, JsonMessage.of(event));
                     return;
                 }
             }

@@ -11,6 +11,7 @@ import org.trestle.xmpp.feature.jitsi.JitsiService;
 import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
+import org.trestle.xmpp.feature.jitsi.JsonMessage;
 import org.trestle.xmpp.feature.jitsi.ParticipantServiceRequest;
 import org.trestle.xmpp.feature.jitsi.permissions.PermissionsService;
 import org.trestle.xmpp.feature.muc.model.Occupant;
@@ -95,7 +96,7 @@ public final class FileSharingService implements JitsiService {
                         this,
                         room,
                         recipients.and(each -> !each.nick().equals(JitsiProtocolConstants.FOCUS_NICK)),
-                        Json.message(notice));
+                        JsonMessage.of(notice));
     }
 
     @Override

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
-import org.trestle.xmpp.feature.jitsi.Json;
+import org.trestle.xmpp.feature.jitsi.JsonMessage;
 import org.trestle.xmpp.feature.jitsi.breakout.BreakoutService;
 import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadataService;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
@@ -32,7 +32,7 @@ record LobbyAdmissionRules(LobbyService lobby, RoomMetadataService metadata, Bre
         if (!membersOnly) {
             lobby.meetings().rooms().destroy(change, waiting, "Lobby room closed.", room);
         }
-        return List.of(Json.message(json -> {
+        return List.of(JsonMessage.of(json -> {
             json.writeStringField("type", "lobby-notify");
             json.writeStringField("event", "LOBBY-ENABLED");
             json.writeBooleanField("value", membersOnly);

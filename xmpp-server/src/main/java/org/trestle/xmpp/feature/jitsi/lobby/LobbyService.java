@@ -7,7 +7,7 @@ import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
 import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
-import org.trestle.xmpp.feature.jitsi.Json;
+import org.trestle.xmpp.feature.jitsi.JsonMessage;
 import org.trestle.xmpp.feature.jitsi.breakout.BreakoutService;
 import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadataService;
 import org.trestle.xmpp.feature.muc.model.Occupant;
@@ -94,7 +94,7 @@ public final class LobbyService implements JitsiService {
 
     /** Builds the notification that a waiting user has been admitted or rejected. */
     static Element decision(String event, BareJid lobby, Occupant occupant) {
-        return Json.message(json -> {
+        return JsonMessage.of(json -> {
             json.writeStringField("type", "lobby-notify");
             json.writeStringField("event", event);
             json.writeStringField("value", lobby + "/" + occupant.nick());

@@ -10,6 +10,7 @@ import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Service;
 import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
+import org.trestle.xmpp.feature.jitsi.JsonMessage;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
@@ -25,7 +26,7 @@ record MetadataOnJoinSender(RoomMetadataService service, JitsiServiceContext mee
 
     @Override
     public List<Stanza> joinStanzas(BareJid room, Occupant newcomer) {
-        return meetings.message(service, room, newcomer, Json.message(room, json -> {
+        return meetings.message(service, room, newcomer, JsonMessage.of(room, json -> {
             json.writeStringField("type", RoomMetadataService.TYPE);
             json.writeObjectFieldStart("metadata");
             for (var each : data.get(room).entrySet()) {

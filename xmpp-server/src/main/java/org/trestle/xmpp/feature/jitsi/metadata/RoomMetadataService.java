@@ -10,6 +10,7 @@ import org.trestle.xmpp.feature.jitsi.JitsiService;
 import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
+import org.trestle.xmpp.feature.jitsi.JsonMessage;
 import org.trestle.xmpp.feature.jitsi.ParticipantServiceRequest;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
@@ -57,7 +58,7 @@ public final class RoomMetadataService implements JitsiService {
             if (!after.isEmpty()) {
                 // Send the new metadata to all occupants. Empty metadata is not sent, because it means that the meeting
                 // has ended.
-                all.send(this, room, occupant -> true, Json.message(room, json -> {
+                all.send(this, room, occupant -> true, JsonMessage.of(room, json -> {
                     json.writeStringField("type", TYPE);
                     json.writeFieldName("metadata");
                     Json.write(json, after);

@@ -9,6 +9,7 @@ import org.trestle.xmpp.feature.jitsi.JitsiService;
 import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
+import org.trestle.xmpp.feature.jitsi.JsonMessage;
 import org.trestle.xmpp.feature.jitsi.ParticipantServiceRequest;
 import org.trestle.xmpp.feature.jitsi.polls.Poll.Voter;
 import org.trestle.xmpp.feature.muc.model.Occupant;
@@ -46,7 +47,7 @@ public final class PollService implements JitsiService {
         meetings = all;
         data = all.json("polls", (room, before, after) -> {
             if (after.get(LAST) instanceof Map<?, ?> last) {
-                all.send(this, room, PollService::isParticipant, Json.message(Json.of(last)));
+                all.send(this, room, PollService::isParticipant, JsonMessage.of(Json.of(last)));
             }
         });
         all.rooms().listen(new RoomListener() {
@@ -83,7 +84,7 @@ public final class PollService implements JitsiService {
                             this,
                             room,
                             newcomer::equals,
-                            Json.message(Json.of(
+                            JsonMessage.of(Json.of(
                                     "type", TYPE, "command", "old-polls", "polls", List.copyOf(polls.values()))));
         }
     }

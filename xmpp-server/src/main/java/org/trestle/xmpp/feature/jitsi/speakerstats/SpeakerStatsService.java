@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
 import org.trestle.xmpp.feature.jitsi.JitsiServiceContext;
-import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
+import org.trestle.xmpp.feature.jitsi.JsonMessage;
 import org.trestle.xmpp.feature.jitsi.ParticipantServiceRequest;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.RoomListener;
@@ -112,7 +112,7 @@ public final class SpeakerStatsService implements JitsiService {
         Map<String, @Nullable Object> stored = data().get(room);
         long now = now();
         if (!stored.isEmpty()) {
-            Objects.requireNonNull(meetings).send(this, room, newcomer::equals, Json.message(json -> {
+            Objects.requireNonNull(meetings).send(this, room, newcomer::equals, JsonMessage.of(json -> {
                 json.writeStringField("type", TYPE);
                 json.writeObjectFieldStart("users");
                 for (String nick : stored.keySet()) {
