@@ -17,7 +17,7 @@ import org.trestle.node.bridge.call.CallRegistry;
 import org.trestle.node.bridge.call.CallStanzaHandler;
 import org.trestle.node.bridge.link.BridgeClusterLink;
 import org.trestle.node.bridge.mesh.MeshBackend;
-import org.trestle.xmpp.feature.calls.CallsFeature;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.feature.calls.space.MeetingSpace;
 import org.trestle.xmpp.feature.calls.space.MeetingSpaceField;
 import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore;
@@ -31,7 +31,7 @@ import org.trestle.xmpp.xml.Namespaces;
 
 /** One space on a real node with the real call bridge, which runs on the test's thread. The user {@code owner} owns the space. */
 final class HostedSpace implements AutoCloseable {
-    static final String NS = " xmlns='" + CallsFeature.NAMESPACE + "'";
+    static final String NS = " xmlns='" + CallProtocol.NAMESPACE + "'";
     static final String LINK = "call='1000' secret='link-secret'";
     static final String PASSCODE = "call='1000' passcode='2468'";
 
@@ -153,7 +153,7 @@ final class HostedSpace implements AutoCloseable {
             settle();
             for (Stanza stanza = peer.next(); stanza != null; stanza = peer.next()) {
                 inbox.add(stanza);
-                Element self = stanza.child("participant", CallsFeature.NAMESPACE);
+                Element self = stanza.child("participant", CallProtocol.NAMESPACE);
                 Element confirmation = self == null ? null : self.firstChild();
                 if (confirmation != null) {
                     receipt = Objects.requireNonNull(confirmation.attribute("receipt"));
@@ -182,7 +182,7 @@ final class HostedSpace implements AutoCloseable {
 
         String fetchTicket(String credentials) throws Exception {
             Stanza answer = ask(Iq.Type.SET, SERVER, "<admit" + NS + " " + credentials + "/>");
-            Element result = answer.child("call", CallsFeature.NAMESPACE);
+            Element result = answer.child("call", CallProtocol.NAMESPACE);
             if (result != null) {
                 call = Objects.requireNonNull(result.attribute("jid"));
                 nickname = Objects.requireNonNull(result.attribute("nickname"));
@@ -199,7 +199,7 @@ final class HostedSpace implements AutoCloseable {
             for (int round = 0; round < 100; round++) {
                 collect();
                 for (Stanza stanza : inbox) {
-                    Element self = stanza.child("participant", CallsFeature.NAMESPACE);
+                    Element self = stanza.child("participant", CallProtocol.NAMESPACE);
                     Element confirmation = self == null ? null : self.firstChild();
                     if (confirmation != null || stanza.isError()) {
                         return confirmation == null ? outcome(stanza) : confirmation.name();

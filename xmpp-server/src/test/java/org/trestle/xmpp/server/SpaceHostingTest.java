@@ -13,7 +13,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.xmpp.feature.calls.CallsFeature;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
 import org.trestle.xmpp.feature.calls.live.LiveCallStore;
 import org.trestle.xmpp.feature.calls.space.MeetingSpace;
@@ -27,7 +27,7 @@ import org.trestle.xmpp.xml.Namespaces;
 
 /** Tests the server's side of the call bridge protocol, with one scripted bridge on each of two nodes. */
 final class SpaceHostingTest {
-    private static final String NS = " xmlns='" + CallsFeature.NAMESPACE + "'";
+    private static final String NS = " xmlns='" + CallProtocol.NAMESPACE + "'";
     private static final String HEARTBEAT = "<host" + NS + " instance='i' media='mesh' capacity='6'/>";
 
     private TestCluster cluster;

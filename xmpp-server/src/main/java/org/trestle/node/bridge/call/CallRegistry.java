@@ -13,9 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.node.bridge.link.BridgeClusterLink;
-import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
-import org.trestle.xmpp.feature.calls.live.AvailableCallBridge;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.feature.calls.live.Seat;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
@@ -73,7 +72,7 @@ public final class CallRegistry {
         return state(ticket.space(), ticket.call()).thenApply(state -> {
             HostedCall call = calls.get(ticket.call());
             if (call == null) {
-                if (calls.size() >= AvailableCallBridge.MAX_CALLS) {
+                if (calls.size() >= CallProtocol.MAX_CALLS_PER_BRIDGE) {
                     throw new IllegalStateException("the bridge has too many calls");
                 }
                 call = new HostedCall(ticket, recordedSeats(state), this, backend);
@@ -109,13 +108,13 @@ public final class CallRegistry {
 
     private CompletionStage<Element> state(String space, String id) {
         return link.ask(Iq.Type.GET, request("state", space, id).build()).thenApply(answer -> {
-            Element state = answer.isError() ? null : answer.child("state", CallsFeature.NAMESPACE);
-            Element claim = state == null ? null : state.child("call", CallsFeature.NAMESPACE);
+            Element state = answer.isError() ? null : answer.child("state", CallProtocol.NAMESPACE);
+            Element claim = state == null ? null : state.child("call", CallProtocol.NAMESPACE);
             Element error = answer.child("error", Namespaces.CLIENT);
             if (error != null && error.child("service-unavailable", Namespaces.STANZA_ERRORS) != null) {
                 // A node of an earlier release states the rules only in its answers to heartbeats.
                 return claims.getOrDefault(
-                        id, Element.of("call", CallsFeature.NAMESPACE).build());
+                        id, Element.of("call", CallProtocol.NAMESPACE).build());
             }
             if (claim == null) {
                 throw new IllegalStateException("the node did not confirm the call");
@@ -129,7 +128,7 @@ public final class CallRegistry {
         return count == null || count.equals("unknown")
                 ? null
                 : state.children().stream()
-                        .filter(child -> child.is("seat", CallsFeature.NAMESPACE))
+                        .filter(child -> child.is("seat", CallProtocol.NAMESPACE))
                         .map(Seat::of)
                         .toList();
     }
@@ -170,7 +169,7 @@ public final class CallRegistry {
     private static Element report(HostedCall call) {
         Element.Builder report = request("report", call.space(), call.id());
         for (CallParticipant participant : call.participants()) {
-            report.child(Element.of("member", CallsFeature.NAMESPACE)
+            report.child(Element.of("member", CallProtocol.NAMESPACE)
                     .attribute("account", participant.jid().bare().toString())
                     .attribute("name", participant.state().name())
                     .attribute("owner", participant.isOwner() ? "true" : null)
@@ -179,15 +178,15 @@ public final class CallRegistry {
         if (call.rules().grants() == null) {
             return report.build(); // A node of an earlier release would take the seats for a malformed member.
         }
-        Element.Builder seats = Element.of("seats", CallsFeature.NAMESPACE)
+        Element.Builder seats = Element.of("seats", CallProtocol.NAMESPACE)
                 .attribute("waiting", String.valueOf(call.seats.waiting().size()));
-        call.seats.snapshot().forEach(seat -> seats.child(seat.element(CallsFeature.NAMESPACE)));
+        call.seats.snapshot().forEach(seat -> seats.child(seat.element(CallProtocol.NAMESPACE)));
         return report.child(seats.build()).build();
     }
 
     /** Returns a builder for a request to the XMPP server, with the attributes that identify the call. */
     static Element.Builder request(String name, String space, String call) {
-        return Element.of(name, CallsFeature.NAMESPACE)
+        return Element.of(name, CallProtocol.NAMESPACE)
                 .attribute("space", space)
                 .attribute("call", call);
     }
@@ -198,17 +197,17 @@ public final class CallRegistry {
      */
     public CompletionStage<Iq> heartbeat() {
         List<HostedCall> listed = List.copyOf(calls.values());
-        Element.Builder host = Element.of("host", CallsFeature.NAMESPACE)
+        Element.Builder host = Element.of("host", CallProtocol.NAMESPACE)
                 .attribute("instance", instance)
                 .attribute("media", backend.mode())
                 .attribute("capacity", String.valueOf(backend.capacity()));
         for (HostedCall call : listed) {
-            host.child(Element.of("call", CallsFeature.NAMESPACE)
+            host.child(Element.of("call", CallProtocol.NAMESPACE)
                     .attribute("id", call.id())
                     .build());
         }
         return link.ask(Iq.Type.SET, host.build()).thenCompose(answer -> {
-            Element result = answer.isError() ? null : answer.child("host", CallsFeature.NAMESPACE);
+            Element result = answer.isError() ? null : answer.child("host", CallProtocol.NAMESPACE);
             if (result != null) {
                 apply(result, listed);
             }

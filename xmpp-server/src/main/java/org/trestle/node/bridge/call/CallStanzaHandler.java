@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.node.bridge.call.HostedCall.Departure;
-import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -62,7 +62,7 @@ public final class CallStanzaHandler {
         if (isDeparture(stanza, sender)) {
             joining.computeIfPresent(from, (client, ticket) -> ticket.call().equals(to.local()) ? null : ticket);
             if (call != null && sender != null) {
-                boolean keepsSeat = sender.holdsSeat && stanza.child("leave", CallsFeature.NAMESPACE) == null;
+                boolean keepsSeat = sender.holdsSeat && stanza.child("leave", CallProtocol.NAMESPACE) == null;
                 call.leave(sender, keepsSeat ? Departure.SUSPENDED : Departure.LEFT);
                 calls.synchronize(call);
             }
@@ -112,7 +112,7 @@ public final class CallStanzaHandler {
                 || (fromServer && iq.child("services", "urn:xmpp:extdisco:2") != null)) {
             calls.link.send(iq.result());
         } else {
-            boolean isLookup = iq.child("join", CallsFeature.NAMESPACE) != null;
+            boolean isLookup = iq.child("join", CallProtocol.NAMESPACE) != null;
             refuse(iq, StanzaError.of(isLookup ? Condition.ITEM_NOT_FOUND : Condition.SERVICE_UNAVAILABLE));
         }
     }
@@ -148,7 +148,7 @@ public final class CallStanzaHandler {
     private void presence(
             Presence presence, FullJid from, @Nullable HostedCall call, @Nullable CallParticipant sender) {
         ParticipantState state = ParticipantState.of(presence);
-        Element ticket = presence.child("ticket", CallsFeature.NAMESPACE);
+        Element ticket = presence.child("ticket", CallProtocol.NAMESPACE);
         if (state == null) {
             refuseInvalid(presence, from, Condition.JID_MALFORMED, ParticipantState.NAME_RULE);
         } else if (!limits.admitsBroadcast(from)) {
@@ -261,8 +261,8 @@ public final class CallStanzaHandler {
                 call.media().forward(call, sender, recipient, iq);
             }
         } else if (iq.isRequest()) {
-            Element moderate = iq.child("moderate", CallsFeature.NAMESPACE);
-            Element invitation = iq.child("invitation", CallsFeature.NAMESPACE);
+            Element moderate = iq.child("moderate", CallProtocol.NAMESPACE);
+            Element invitation = iq.child("invitation", CallProtocol.NAMESPACE);
             if (moderate == null && invitation == null) {
                 call.media().request(call, sender, iq);
             } else if (!limits.admitsBroadcast(sender.jid())

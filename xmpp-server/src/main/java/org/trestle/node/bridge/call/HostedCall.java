@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.bridge.link.BridgeClusterLink;
-import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.feature.calls.live.Seat;
 import org.trestle.xmpp.feature.calls.live.Seat.Role;
 import org.trestle.xmpp.jid.BareJid;
@@ -145,7 +145,7 @@ public final class HostedCall {
      * has restarted.
      */
     public void requestRejoin(CallParticipant participant) {
-        notify(participant, Element.of("rejoin", CallsFeature.NAMESPACE).build());
+        notify(participant, Element.of("rejoin", CallProtocol.NAMESPACE).build());
     }
 
     public void refuse(Stanza stanza, StanzaError error) {
@@ -377,13 +377,13 @@ public final class HostedCall {
                 occupantJid(subject),
                 recipient.jid(),
                 Element.of("nick", ParticipantState.NICK).text(state.name()).build(),
-                Element.of("media", CallsFeature.NAMESPACE)
+                Element.of("media", CallProtocol.NAMESPACE)
                         .attribute("audio", state.audio() ? "on" : "off")
                         .attribute("video", state.video())
                         .attribute("screen", state.screen() ? "on" : "off")
                         .attribute("quality", state.quality())
                         .build(),
-                Element.of("participant", CallsFeature.NAMESPACE)
+                Element.of("participant", CallProtocol.NAMESPACE)
                         .attribute("session", subject.session())
                         .attribute("owner", subject.isOwner() ? "true" : null)
                         .attribute("moderator", subject.isModerator() ? "true" : null)
@@ -402,7 +402,7 @@ public final class HostedCall {
     }
 
     private static Element.Builder element(String name) {
-        return Element.of(name, CallsFeature.NAMESPACE);
+        return Element.of(name, CallProtocol.NAMESPACE);
     }
 
     private static Element status(boolean self, @Nullable String code) {

@@ -2,7 +2,7 @@ package org.trestle.node.bridge.call;
 
 import io.nayuki.qrcodegen.QrCode;
 import java.util.regex.Pattern;
-import org.trestle.xmpp.feature.calls.CallsFeature;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -27,14 +27,14 @@ final class InvitationHandler {
         }
         // The refresh first ends the admissions that have been revoked, so an old link cannot obtain its replacement.
         calls.refresh(call).whenComplete((state, failure) -> {
-            Element invitation = failure == null ? state.child("invitation", CallsFeature.NAMESPACE) : null;
+            Element invitation = failure == null ? state.child("invitation", CallProtocol.NAMESPACE) : null;
             if (call.participant(sender.nickname()) != sender) {
                 call.refuse(iq, CallStanzaHandler.NOT_IN_CALL);
             } else if (invitation == null) {
                 call.refuse(iq, StanzaError.of(Condition.RESOURCE_CONSTRAINT, "the server did not answer; try again"));
             } else {
                 String path = invitation.attribute("path");
-                call.send(iq.result(Element.of("invitation", CallsFeature.NAMESPACE)
+                call.send(iq.result(Element.of("invitation", CallProtocol.NAMESPACE)
                         .attribute("name", invitation.attribute("name"))
                         .attribute("link", path == null ? null : origin + path)
                         .attribute("call", invitation.attribute("call"))

@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.node.bridge.call.HostedCall.Departure;
-import org.trestle.xmpp.feature.calls.CallsFeature;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.feature.calls.live.Seat.Role;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -93,11 +93,11 @@ final class ModerationHandler {
         }
         if (action.equals("mute")) {
             target.seat.muted = true;
-            call.notify(target, Element.of("muted", CallsFeature.NAMESPACE).build());
+            call.notify(target, Element.of("muted", CallProtocol.NAMESPACE).build());
             call.update(target, target.state().muted());
         } else if (action.equals("lower-hand")) {
             call.notify(
-                    target, Element.of("hand-lowered", CallsFeature.NAMESPACE).build());
+                    target, Element.of("hand-lowered", CallProtocol.NAMESPACE).build());
             call.update(target, target.state().withHandLowered());
         } else if (!sender.isOwner()) {
             return StanzaError.of(Condition.FORBIDDEN, "only the owner may choose the moderators");

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.calls.CallsFeature;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.xml.Element;
 
@@ -45,7 +45,7 @@ public record ParticipantState(
         if (!NAME.matcher(name).matches() || INVISIBLE.matcher(name).matches()) {
             return null;
         }
-        Element media = presence.child("media", CallsFeature.NAMESPACE);
+        Element media = presence.child("media", CallProtocol.NAMESPACE);
         String video = attribute(media, "video");
         String quality = attribute(media, "quality");
         return new ParticipantState(
@@ -53,7 +53,7 @@ public record ParticipantState(
                 attribute(media, "audio").equals("on"),
                 VIDEO_SOURCES.contains(video) ? video : "nothing",
                 attribute(media, "screen").equals("on"),
-                presence.child("hand", CallsFeature.NAMESPACE) != null,
+                presence.child("hand", CallProtocol.NAMESPACE) != null,
                 QUALITIES.contains(quality) ? quality : null);
     }
 

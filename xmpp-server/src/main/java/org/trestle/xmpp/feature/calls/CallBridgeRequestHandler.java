@@ -27,6 +27,7 @@ import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.calls.live.AdmissionGrants;
 import org.trestle.xmpp.feature.calls.live.AvailableCallBridge;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
 import org.trestle.xmpp.feature.calls.live.LiveCallStore;
 import org.trestle.xmpp.feature.calls.live.Seat;
@@ -97,7 +98,7 @@ final class CallBridgeRequestHandler {
                     attribute(element, "media", WORD),
                     Integer.parseInt(attribute(element, "capacity", CAPACITY)));
             Set<String> running = new HashSet<>();
-            for (Element call : children(element, "call", AvailableCallBridge.MAX_CALLS)) {
+            for (Element call : children(element, "call", CallProtocol.MAX_CALLS_PER_BRIDGE)) {
                 running.add(attribute(call, "id", WORD));
             }
             expireUnlessRenewed(host);
@@ -177,7 +178,7 @@ final class CallBridgeRequestHandler {
     }
 
     private Element claims(String domain) {
-        Element.Builder host = Element.of("host", CallsFeature.NAMESPACE)
+        Element.Builder host = Element.of("host", CallProtocol.NAMESPACE)
                 .attribute("time", String.valueOf(timers.now().toEpochMilli()));
         GuestPolicy rules = policy.get();
         for (LiveCall call : hostedBy(domain)) {
@@ -191,7 +192,7 @@ final class CallBridgeRequestHandler {
 
     private static Element.Builder claim(LiveCall call, AdmissionGrants grants) {
         List<Seat> seats = call.seating().seats();
-        return Element.of("call", CallsFeature.NAMESPACE)
+        return Element.of("call", CallProtocol.NAMESPACE)
                 .attribute("id", call.id())
                 .attribute("locked", String.valueOf(call.locked()))
                 .attribute("members", String.valueOf(call.members().size()))
@@ -229,16 +230,16 @@ final class CallBridgeRequestHandler {
         MeetingSpace space = grants.space();
         boolean byCallId = grants.guestByCallId() != null && space.get(MeetingSpaceField.CALL_ID) != null;
         Element.Builder claim = claim(call, grants)
-                .child(Element.of("invitation", CallsFeature.NAMESPACE)
+                .child(Element.of("invitation", CallProtocol.NAMESPACE)
                         .attribute("name", space.displayName())
                         .attribute("path", grants.link() == null ? null : space.linkPath())
                         .attribute("call", byCallId ? space.get(MeetingSpaceField.CALL_ID) : null)
                         .attribute("passcode", byCallId ? space.get(MeetingSpaceField.PASSCODE) : null)
                         .build());
         for (Seat seat : Objects.requireNonNullElse(call.seating().seats(), List.<Seat>of())) {
-            claim.child(seat.element(CallsFeature.NAMESPACE));
+            claim.child(seat.element(CallProtocol.NAMESPACE));
         }
-        return Element.of("state", CallsFeature.NAMESPACE).child(claim.build()).build();
+        return Element.of("state", CallProtocol.NAMESPACE).child(claim.build()).build();
     }
 
     /** Records the participants and the seats of a call. */
@@ -252,7 +253,7 @@ final class CallBridgeRequestHandler {
                         attribute(member, "name", TEXT),
                         "true".equals(member.attribute("owner"))));
             }
-            Element list = report.child("seats", CallsFeature.NAMESPACE);
+            Element list = report.child("seats", CallProtocol.NAMESPACE);
             List<Seat> seats = list == null
                     ? null
                     : children(list, "seat", Seat.MAX_PER_CALL).stream()
@@ -340,7 +341,7 @@ final class CallBridgeRequestHandler {
 
     private static List<Element> children(Element element, String name, int max) {
         List<Element> children = element.children().stream()
-                .filter(child -> child.is(name, CallsFeature.NAMESPACE))
+                .filter(child -> child.is(name, CallProtocol.NAMESPACE))
                 .toList();
         if (children.size() > max) {
             throw new MeetingSpaceException(ErrorCategory.INVALID, "the request has more than " + max + " children");

@@ -9,6 +9,7 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqHandlerScope;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.stanza.Iq;
 
 /**
@@ -16,11 +17,10 @@ import org.trestle.xmpp.stanza.Iq;
  * with which clients enter a call, and lets users manage their own spaces.
  */
 public final class CallsFeature implements Feature {
-    public static final String NAMESPACE = "urn:trestle:calls:0";
-
     @Override
     public ImplementedSpecification info() {
-        return new ImplementedSpecification(NAMESPACE, "Calls in spaces (Trestle's call bridge protocol)", "0");
+        return new ImplementedSpecification(
+                CallProtocol.NAMESPACE, "Calls in spaces (Trestle's call bridge protocol)", "0");
     }
 
     /** The protocol is Trestle's own, so it has no entry in the list of supported standards. */
@@ -37,35 +37,35 @@ public final class CallsFeature implements Feature {
         context.iq(
                 Iq.Type.SET,
                 "host",
-                NAMESPACE,
+                CallProtocol.NAMESPACE,
                 IqHandlerScope.SERVER,
                 AccessRule.COMPONENTS.costing(RequestCost.REPLICATED_WRITE),
                 hosts::heartbeat);
         context.iq(
                 Iq.Type.SET,
                 "report",
-                NAMESPACE,
+                CallProtocol.NAMESPACE,
                 IqHandlerScope.SERVER,
                 AccessRule.COMPONENTS.costing(RequestCost.REPLICATED_WRITE),
                 hosts::report);
         context.iq(
                 Iq.Type.SET,
                 "moderate",
-                NAMESPACE,
+                CallProtocol.NAMESPACE,
                 IqHandlerScope.SERVER,
                 AccessRule.COMPONENTS.costing(RequestCost.REPLICATED_WRITE),
                 hosts::moderate);
         context.iq(
                 Iq.Type.SET,
                 "admit",
-                NAMESPACE,
+                CallProtocol.NAMESPACE,
                 IqHandlerScope.SERVER,
                 AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE),
                 new TicketRequestHandler(services, random));
         context.iq(
                 Iq.Type.GET,
                 "state",
-                NAMESPACE,
+                CallProtocol.NAMESPACE,
                 IqHandlerScope.SERVER,
                 AccessRule.COMPONENTS.costing(RequestCost.MEMORY),
                 hosts::state);
@@ -74,14 +74,14 @@ public final class CallsFeature implements Feature {
         context.iq(
                 Iq.Type.GET,
                 "spaces",
-                NAMESPACE,
+                CallProtocol.NAMESPACE,
                 IqHandlerScope.SERVER,
                 AccessRule.LOCAL.costing(RequestCost.MEMORY),
                 own::list);
         context.iq(
                 Iq.Type.SET,
                 "space",
-                NAMESPACE,
+                CallProtocol.NAMESPACE,
                 IqHandlerScope.SERVER,
                 AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE),
                 own::change);

@@ -13,6 +13,7 @@ import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.calls.live.AdmissionGrants;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
 import org.trestle.xmpp.feature.calls.live.LiveCallStore;
 import org.trestle.xmpp.feature.calls.space.GuestPolicy;
@@ -125,10 +126,10 @@ final class OwnSpacesHandler {
     private Element listOf(String user) {
         GuestPolicy rules = policy.get();
         Element.Builder list =
-                Element.of("spaces", CallsFeature.NAMESPACE).attribute("quota", String.valueOf(spaces.quota()));
+                Element.of("spaces", CallProtocol.NAMESPACE).attribute("quota", String.valueOf(spaces.quota()));
         for (MeetingSpace space : spaces.list(user)) {
             LiveCall call = calls.inSpace(space.id());
-            list.child(Element.of("space", CallsFeature.NAMESPACE)
+            list.child(Element.of("space", CallProtocol.NAMESPACE)
                     .attribute("id", space.id())
                     .attribute("name", space.displayName())
                     .attribute("call", space.get(MeetingSpaceField.CALL_ID))

@@ -12,6 +12,7 @@ import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.calls.live.AdmissionResult;
 import org.trestle.xmpp.feature.calls.live.CallAdmission;
 import org.trestle.xmpp.feature.calls.live.CallAdmission.JoinCredentials;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.feature.calls.space.MeetingSpace;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -110,7 +111,7 @@ final class TicketRequestHandler implements IqHandler {
 
     private static void answer(IqRequest request, AdmissionResult result) {
         if (result instanceof AdmissionResult.Admitted admitted) {
-            request.answer(Element.of("call", CallsFeature.NAMESPACE)
+            request.answer(Element.of("call", CallProtocol.NAMESPACE)
                     .attribute("jid", admitted.jid())
                     .attribute("name", admitted.name())
                     .attribute("instance", admitted.instance())

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.node.bridge.link.BridgeClusterLink;
 import org.trestle.node.bridge.mesh.MeshBackend;
-import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
@@ -29,7 +29,7 @@ import org.trestle.xmpp.xml.Namespaces;
  * {@code owner} owns the space. Each action returns the stanzas that the bridge sent in response.
  */
 final class ScriptedCall implements BridgeClusterLink {
-    static final String NS = " xmlns='" + CallsFeature.NAMESPACE + "'";
+    static final String NS = " xmlns='" + CallProtocol.NAMESPACE + "'";
 
     private static final String SECRET = "secret";
     private static final BareJid CALL = BareJid.of("call@cb1.example.com");
@@ -163,7 +163,7 @@ final class ScriptedCall implements BridgeClusterLink {
             return CompletableFuture.failedFuture(new IllegalStateException("no node is connected"));
         }
         instance = Objects.requireNonNullElse(request.attribute("instance"), instance);
-        if (olderNode && (request.name().equals("state") || request.child("seats", CallsFeature.NAMESPACE) != null)) {
+        if (olderNode && (request.name().equals("state") || request.child("seats", CallProtocol.NAMESPACE) != null)) {
             Element error =
                     StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE).element();
             return CompletableFuture.completedFuture(Iq.of(Iq.Type.ERROR, null, domain(), "1", error));

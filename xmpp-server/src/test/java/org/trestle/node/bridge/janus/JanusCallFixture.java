@@ -16,8 +16,8 @@ import org.trestle.node.bridge.call.CallRegistry;
 import org.trestle.node.bridge.call.CallStanzaHandler;
 import org.trestle.node.bridge.link.BridgeClusterLink;
 import org.trestle.node.bridge.mesh.MeshBackend;
-import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
@@ -92,7 +92,7 @@ final class JanusCallFixture implements BridgeClusterLink {
                 user.equals("owner"),
                 NOW.plus(Duration.ofHours(1)),
                 feed(user));
-        Element proof = Element.of("ticket", CallsFeature.NAMESPACE)
+        Element proof = Element.of("ticket", CallProtocol.NAMESPACE)
                 .text(ticket.sign(SECRET))
                 .build();
         presence(user, audio, "camera", proof);
@@ -113,7 +113,7 @@ final class JanusCallFixture implements BridgeClusterLink {
     void presence(String user, boolean audio, String video, Element... more) {
         List<Element> content = new ArrayList<>(List.of(more));
         content.add(Element.parse("<nick xmlns='http://jabber.org/protocol/nick'>" + user + "</nick>"));
-        content.add(Element.of("media", CallsFeature.NAMESPACE)
+        content.add(Element.of("media", CallProtocol.NAMESPACE)
                 .attribute("audio", audio ? "on" : "off")
                 .attribute("video", video)
                 .build());
@@ -127,7 +127,7 @@ final class JanusCallFixture implements BridgeClusterLink {
                 client(user),
                 CALL.withResource(user),
                 Element.parse("<nick xmlns='http://jabber.org/protocol/nick'>" + user + "</nick>"),
-                Element.of("media", CallsFeature.NAMESPACE)
+                Element.of("media", CallProtocol.NAMESPACE)
                         .attribute("screen", screen ? "on" : "off")
                         .build()));
     }
@@ -172,7 +172,7 @@ final class JanusCallFixture implements BridgeClusterLink {
 
     /** Returns the elements with this name that the bridge has sent to a user. */
     List<Element> received(String user, String name) {
-        String namespace = name.equals("rejoin") ? CallsFeature.NAMESPACE : JanusParticipant.NAMESPACE;
+        String namespace = name.equals("rejoin") ? CallProtocol.NAMESPACE : JanusParticipant.NAMESPACE;
         return sent.stream()
                 .filter(stanza -> client(user).equals(stanza.to()) && !stanza.isError())
                 .map(stanza -> stanza.child(name, namespace))

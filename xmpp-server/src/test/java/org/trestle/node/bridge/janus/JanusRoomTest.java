@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.trestle.node.bridge.janus.api.JanusMessage;
-import org.trestle.xmpp.feature.calls.CallsFeature;
+import org.trestle.xmpp.feature.calls.live.CallProtocol;
 import org.trestle.xmpp.xml.Element;
 
 /** The signaling of a call between the pages and Janus. */
@@ -141,7 +141,7 @@ final class JanusRoomTest {
     void ownersMuteIsAppliedInJanusUntilTheParticipantUnmutes() {
         call.connect("owner");
         call.connect("ben");
-        Element mute = Element.of("moderate", CallsFeature.NAMESPACE)
+        Element mute = Element.of("moderate", CallProtocol.NAMESPACE)
                 .attribute("action", "mute")
                 .attribute("nickname", "ben")
                 .build();

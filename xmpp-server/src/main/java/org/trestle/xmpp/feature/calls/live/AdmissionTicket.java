@@ -24,7 +24,7 @@ import org.trestle.cluster.api.VersionedEncoding;
  * @param nickname the resource of the participant's JID in the call
  * @param expires the time after which the bridge refuses the ticket
  * @param nonce a random value by which the bridge recognizes a second use
- * @param grant the {@link AdmissionGrants grant} from which the admission came; empty if an earlier release signed the
+ * @param grant the grant from which the admission came; empty if an earlier release signed the
  *     ticket. This field and the next follow the others in the encoding, so that earlier releases ignore them
  * @param network identifies the guest's network, or the signed-in user's account; the waiting room is shared by it
  */

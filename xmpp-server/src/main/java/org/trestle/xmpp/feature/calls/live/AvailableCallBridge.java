@@ -12,9 +12,6 @@ import org.trestle.cluster.api.VersionedEncoding;
  * @param capacity the maximum number of participants in one call
  */
 public record AvailableCallBridge(String domain, String instance, String node, String media, int capacity) {
-    /** The maximum number of calls on one bridge. */
-    public static final int MAX_CALLS = 200;
-
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** Returns the name of the call bridge, which is the first label of its domain. */

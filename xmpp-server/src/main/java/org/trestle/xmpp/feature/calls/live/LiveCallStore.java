@@ -130,13 +130,13 @@ public final class LiveCallStore {
         List<AvailableCallBridge> available = hosts.available();
         return available.stream()
                 .map(AvailableCallBridge::domain)
-                .filter(domain -> load.getOrDefault(domain, 0L) < AvailableCallBridge.MAX_CALLS)
+                .filter(domain -> load.getOrDefault(domain, 0L) < CallProtocol.MAX_CALLS_PER_BRIDGE)
                 .min(Comparator.comparing(domain -> load.getOrDefault(domain, 0L)))
                 .orElseThrow(() -> new MeetingSpaceException(
                         ErrorCategory.BUSY,
                         available.isEmpty()
                                 ? "no call bridge that hosts spaces is connected (\"bridge status\")"
-                                : "every call bridge has reached its limit of " + AvailableCallBridge.MAX_CALLS
+                                : "every call bridge has reached its limit of " + CallProtocol.MAX_CALLS_PER_BRIDGE
                                         + " calls"));
     }
 
