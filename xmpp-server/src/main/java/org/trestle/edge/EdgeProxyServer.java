@@ -39,7 +39,7 @@ import org.trestle.node.pki.TlsIdentityProvider;
 import org.trestle.node.ports.PortCheck;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.RelayAddressPlan;
-import org.trestle.node.turn.RelayLauncher;
+import org.trestle.node.turn.RelayPortCheck;
 import org.trestle.node.turn.TurnConfig;
 
 /**
@@ -105,7 +105,7 @@ public final class EdgeProxyServer implements AutoCloseable {
                         "trestle.turn.port and trestle.turn.tls-port must differ from the ports below trestle.edge; "
                                 + "the relay is also reachable on the port trestle.edge.https");
             }
-            RelayLauncher.check(plan, null);
+            RelayPortCheck.check(plan, null);
         }
         PortCheck.check(ports);
         EdgeProxyServer edge = new EdgeProxyServer(directory, EdgeAddresses.profile(config, plan), turn, validator);

@@ -19,7 +19,7 @@ import org.trestle.edge.protocol.EdgeStatusReport.RelayState;
 import org.trestle.net.SniKeyManager;
 import org.trestle.node.turn.EmbeddedTurnRelay;
 import org.trestle.node.turn.RelayAddressPlan;
-import org.trestle.node.turn.TurnService;
+import org.trestle.node.turn.TurnConfig;
 import org.trestle.turn.credentials.TurnRestSharedSecret;
 import org.trestle.turn.journal.RejectedRequestSummary;
 import org.trestle.turn.journal.RelayEventLogger;
@@ -59,7 +59,7 @@ final class EdgeTurnRelay implements EdgeTurnRelayOperations, AlternateServers {
         return EmbeddedTurnRelay.start(
                         plan,
                         new EmbeddedTurnRelay.Dependencies(
-                                realm == null ? TurnService.REALM : realm,
+                                realm == null ? TurnConfig.DEFAULT_REALM : realm,
                                 () -> policy.credentials(),
                                 this,
                                 journal,

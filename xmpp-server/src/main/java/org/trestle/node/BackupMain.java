@@ -31,7 +31,7 @@ public final class BackupMain {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
             root.setLevel(Level.OFF); // Suppress log output, so that only the command's result is printed.
         }
-        List<String> arguments = new ArrayList<>(Main.decodeArguments(typed));
+        List<String> arguments = new ArrayList<>(Programs.decodeArguments(typed));
         arguments.add(0, "backup");
         arguments.removeIf(word -> word.startsWith("--node="));
         // Every console command accepts --node. This command needs no node, so it ignores the option.
@@ -42,6 +42,6 @@ public final class BackupMain {
         System.exit(new CommandDispatcher(List.of(BackupCommands.check()))
                 .run(
                         new CommandLineInvocation("trestle", arguments),
-                        new LocalTerminal(Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));
+                        new LocalTerminal(Programs.utf8(FileDescriptor.out), Programs.utf8(FileDescriptor.err))));
     }
 }

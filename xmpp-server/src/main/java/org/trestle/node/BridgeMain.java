@@ -34,8 +34,10 @@ public final class BridgeMain {
     private BridgeMain() {}
 
     public static void main(String[] arguments) {
-        System.exit(Main.runOrFail(() ->
-                run(Main.decodeArguments(arguments), Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));
+        System.exit(Programs.runOrFail(() -> run(
+                Programs.decodeArguments(arguments),
+                Programs.utf8(FileDescriptor.out),
+                Programs.utf8(FileDescriptor.err))));
     }
 
     static int run(List<String> arguments, PrintStream out, PrintStream err) {
@@ -44,7 +46,7 @@ public final class BridgeMain {
             return 0;
         }
         try {
-            Path file = Main.Arguments.of(arguments, USAGE).config();
+            Path file = Programs.Arguments.of(arguments, USAGE).config();
             if (file == null) {
                 err.print(USAGE);
                 return 1;

@@ -2,7 +2,6 @@ package org.trestle.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -25,12 +24,9 @@ import org.trestle.node.shell.Utf8Input;
  * before it expires, and reminds the operator to renew any other certificate.
  */
 final class CertificateReloader implements AutoCloseable {
-    /** The interval between checks of the files. A check takes a few microseconds. */
-    static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
-
     private static final Logger log = LoggerFactory.getLogger(CertificateReloader.class);
 
-    private final NodeOptions options;
+    private final List<NodeConfig.Tls> configured;
     private final BackgroundTaskHealth monitor;
     private final LocalNodeSettingsManager changes;
     private final Runnable renew;
@@ -47,17 +43,18 @@ final class CertificateReloader implements AutoCloseable {
      * Creates a reloader that calls {@code renew} to reload all certificates. The call runs on the thread of
      * {@link LocalNodeSettingsManager}.
      */
-    CertificateReloader(NodeOptions options, LocalNodeSettingsManager changes, Runnable renew, MeterRegistry registry) {
+    CertificateReloader(
+            List<NodeConfig.Tls> configured, LocalNodeSettingsManager changes, Runnable renew, MeterRegistry registry) {
         this.monitor = new BackgroundTaskHealth("certificate-file-watch", registry);
-        this.options = options;
+        this.configured = configured;
         this.changes = changes;
         this.renew = renew;
         this.watch = new FileChangeDetector(this::files);
     }
 
     void start() {
-        thread.scheduleWithFixedDelay(
-                this::poll, POLL_INTERVAL.toMillis(), POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        long interval = FileChangeDetector.POLL_INTERVAL.toMillis();
+        thread.scheduleWithFixedDelay(this::poll, interval, interval, TimeUnit.MILLISECONDS);
         thread.scheduleWithFixedDelay(() -> changes.submit(renew), 1, 1, TimeUnit.DAYS);
     }
 
@@ -82,8 +79,7 @@ final class CertificateReloader implements AutoCloseable {
 
     private Collection<Path> files() {
         List<Path> files = new ArrayList<>();
-        files.addAll(files(options.node().tls()));
-        files.addAll(files(options.turn().tls()));
+        configured.forEach(tls -> files.addAll(tls.files()));
         LocalNodeSettings state = changes.current();
         Stream.of(state.certificate(), state.turn().certificate())
                 .filter(Objects::nonNull)
@@ -94,13 +90,6 @@ final class CertificateReloader implements AutoCloseable {
                 .values()
                 .forEach(each -> each.stream().map(Utf8Input::path).forEach(files::add));
         return files;
-    }
-
-    /** Returns the key, certificate and bundle files that are configured. */
-    static List<Path> files(NodeConfig.Tls tls) {
-        return Stream.of(tls.key(), tls.certificate(), tls.bundle())
-                .filter(Objects::nonNull)
-                .toList();
     }
 
     @Override

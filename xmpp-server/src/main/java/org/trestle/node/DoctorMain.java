@@ -47,7 +47,7 @@ public final class DoctorMain {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
             root.setLevel(Level.OFF); // Logging is off, so that the output begins with the diagnosis.
         }
-        System.exit(run(Main.decodeArguments(args), Main.utf8(FileDescriptor.out)));
+        System.exit(run(Programs.decodeArguments(args), Programs.utf8(FileDescriptor.out)));
     }
 
     static int run(List<String> args, PrintStream out) throws IOException {
@@ -58,9 +58,9 @@ public final class DoctorMain {
         List<String> others = new ArrayList<>(args);
         boolean json = others.remove(JSON);
         boolean strict = others.remove(STRICT);
-        Main.Arguments arguments;
+        Programs.Arguments arguments;
         try {
-            arguments = Main.Arguments.of(others, SYNOPSIS);
+            arguments = Programs.Arguments.of(others, SYNOPSIS);
         } catch (ConfigurationException failure) {
             return print(json, out, () -> {
                 throw new ConsoleException(String.valueOf(failure.getMessage()).replace("\n", "; usage: "));
@@ -112,7 +112,7 @@ public final class DoctorMain {
     }
 
     /** Returns the command line that runs {@code subcommand} for the same node. */
-    private static String commandLine(String subcommand, Main.Arguments node) {
+    private static String commandLine(String subcommand, Programs.Arguments node) {
         return "trestle " + subcommand + (node.config() == null ? "" : " --config " + node.config())
                 + (node.data() == null ? "" : " --node " + node.data());
     }

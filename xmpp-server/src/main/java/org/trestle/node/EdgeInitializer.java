@@ -16,9 +16,10 @@ import java.util.Map;
 import org.trestle.edge.EdgeAddresses;
 import org.trestle.edge.EdgeConfig;
 import org.trestle.edge.EdgeDataDirectory;
+import org.trestle.edge.EdgeOptions;
+import org.trestle.edge.protocol.EnrollmentRules;
 import org.trestle.edge.protocol.EnrollmentToken;
 import org.trestle.node.config.ConfigurationException;
-import org.trestle.node.edge.EdgeRecord;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.RelayAddressPlan;
 
@@ -40,7 +41,7 @@ final class EdgeInitializer {
     /** Returns the instructions for the operator. */
     static String initialize(Path file, Map<String, String> given, boolean reset)
             throws ConfigurationException, ConsoleException, IOException {
-        NodeOptions options = configuration(file, given);
+        EdgeOptions options = configuration(file, given);
         EdgeConfig config = options.edge();
         RelayAddressPlan plan = EdgeAddresses.relayPlan(config, options.turn());
         EdgeDataDirectory directory = new EdgeDataDirectory(config.data());
@@ -57,7 +58,7 @@ final class EdgeInitializer {
                     config.data() + " (trestle.edge.data) cannot be written: " + describe(unwritable), unwritable);
         }
         InetAddress inner = config.inner().isAnyLocalAddress() ? plan.listen().get(0) : config.inner();
-        String address = config.tunnelPort() == EdgeRecord.DEFAULT_TUNNEL_PORT
+        String address = config.tunnelPort() == EnrollmentRules.DEFAULT_TUNNEL_PORT
                 ? NetUtil.toAddressString(inner)
                 : NetUtil.toSocketAddressString(NetUtil.toAddressString(inner), config.tunnelPort());
         return """
@@ -74,20 +75,20 @@ final class EdgeInitializer {
                         token.encode());
     }
 
-    private static String suggestedName(NodeOptions options) {
+    private static String suggestedName(EdgeOptions options) {
         String host = options.node().node().name().toLowerCase(Locale.ROOT).split("\\.", 2)[0];
-        return EdgeRecord.isValidName(host) ? host : "edge1";
+        return EnrollmentRules.isValidName(host) ? host : "edge1";
     }
 
     /**
      * Loads the edge proxy's configuration file. If the file is missing or empty, it is first created from the
      * command-line options. No file is created from invalid options.
      */
-    private static NodeOptions configuration(Path file, Map<String, String> given)
+    private static EdgeOptions configuration(Path file, Map<String, String> given)
             throws ConfigurationException, ConsoleException, IOException {
         boolean exists = Files.exists(file);
         if (exists && Files.size(file) > 0) {
-            NodeOptions options = NodeOptions.load(file, null);
+            EdgeOptions options = EdgeOptions.load(file);
             for (Map.Entry<String, String> option : given.entrySet()) {
                 String name = "trestle." + OPTIONS.get(option.getKey());
                 if (!value(option).equals(options.given().get(name))) {
@@ -115,7 +116,7 @@ final class EdgeInitializer {
                     unwritable);
         }
         try {
-            NodeOptions options = NodeOptions.load(file, null);
+            EdgeOptions options = EdgeOptions.load(file);
             EdgeAddresses.relayPlan(options.edge(), options.turn());
             return options;
         } catch (ConfigurationException | ConsoleException invalid) {
@@ -131,7 +132,7 @@ final class EdgeInitializer {
     private static String value(Map.Entry<String, String> option) throws ConfigurationException {
         return ConfigUtil.quoteString(
                 option.getKey().equals("--data")
-                        ? Main.path(option.getValue()).toAbsolutePath().toString()
+                        ? Programs.path(option.getValue()).toAbsolutePath().toString()
                         : option.getValue());
     }
 

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.edge.EdgeOptions;
 import org.trestle.edge.EdgeProxyServer;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.logs.Logs;
@@ -67,8 +68,10 @@ public final class EdgeMain {
     private EdgeMain() {}
 
     public static void main(String[] words) {
-        System.exit(Main.runOrFail(
-                () -> run(Main.decodeArguments(words), Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));
+        System.exit(Programs.runOrFail(() -> run(
+                Programs.decodeArguments(words),
+                Programs.utf8(FileDescriptor.out),
+                Programs.utf8(FileDescriptor.err))));
     }
 
     static int run(List<String> words, PrintStream out, PrintStream err) {
@@ -81,12 +84,12 @@ public final class EdgeMain {
         try {
             Map<String, String> options =
                     options(init || subcommand.equals("run") ? words.subList(1, words.size()) : words, init);
-            Path file = Main.path(Objects.requireNonNullElse(options.remove(CONFIG), "/etc/trestle/edge.conf"));
+            Path file = Programs.path(Objects.requireNonNullElse(options.remove(CONFIG), "/etc/trestle/edge.conf"));
             if (init) {
                 boolean reset = options.remove(RESET) != null;
                 out.print(EdgeInitializer.initialize(file, options, reset));
             } else {
-                serve(NodeOptions.load(file, null));
+                serve(EdgeOptions.load(file));
             }
             return 0;
         } catch (ConfigurationException | ConsoleException | PkiException | StartException | IOException failed) {
@@ -116,7 +119,7 @@ public final class EdgeMain {
         return options;
     }
 
-    private static void serve(NodeOptions options)
+    private static void serve(EdgeOptions options)
             throws ConsoleException, PkiException, StartException, IOException, InterruptedException {
         Logs.set(options.node().log());
         CountDownLatch stopping = new CountDownLatch(1);
@@ -130,8 +133,8 @@ public final class EdgeMain {
                     EdgeProxyServer.start(options.edge(), options.turn(), CertificateValidator.of(options.node()))) {
                 Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(stopping, stopped), "stop"));
                 SystemdNotifier.ready();
-                FileChangeDetector files = new FileChangeDetector(
-                        () -> CertificateReloader.files(options.turn().tls()));
+                FileChangeDetector files =
+                        new FileChangeDetector(() -> options.turn().tls().files());
                 for (long polls = 1; !stopping.await(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS); polls++) {
                     edge.checkEnrollment();
                     if (files.changed() || reload.getAndSet(false) || polls % POLLS_PER_CERTIFICATE_CHECK == 0) {

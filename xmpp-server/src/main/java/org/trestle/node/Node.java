@@ -91,7 +91,7 @@ final class Node implements AutoCloseable {
         started.add(readiness.name(), readiness);
         started.add("changes", services.changes);
         CertificateReloader certificates = new CertificateReloader(
-                options,
+                List.of(options.node().tls(), options.turn().tls()),
                 services.changes,
                 () -> {
                     services.turn.renew();

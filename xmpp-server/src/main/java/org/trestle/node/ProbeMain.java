@@ -29,7 +29,7 @@ public final class ProbeMain {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
             root.setLevel(Level.OFF); // Suppress log output, so that the output begins with the probe's result.
         }
-        System.exit(run(Main.decodeArguments(args), Main.utf8(FileDescriptor.out)));
+        System.exit(run(Programs.decodeArguments(args), Programs.utf8(FileDescriptor.out)));
     }
 
     static int run(List<String> args, PrintStream out) throws IOException {

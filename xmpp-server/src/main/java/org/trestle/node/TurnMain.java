@@ -37,9 +37,8 @@ import org.trestle.node.turn.EmbeddedTurnRelay;
 import org.trestle.node.turn.RelayAddressPlan;
 import org.trestle.node.turn.RelayAddressPlanner;
 import org.trestle.node.turn.RelayHeapLimit;
-import org.trestle.node.turn.RelayLauncher;
+import org.trestle.node.turn.RelayPortCheck;
 import org.trestle.node.turn.TurnConfig;
-import org.trestle.node.turn.TurnService;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.relay.AlternateServers;
@@ -65,8 +64,10 @@ public final class TurnMain {
     private TurnMain() {}
 
     public static void main(String[] arguments) {
-        System.exit(Main.runOrFail(() ->
-                run(Main.decodeArguments(arguments), Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));
+        System.exit(Programs.runOrFail(() -> run(
+                Programs.decodeArguments(arguments),
+                Programs.utf8(FileDescriptor.out),
+                Programs.utf8(FileDescriptor.err))));
     }
 
     static int run(List<String> arguments, PrintStream out, PrintStream err) {
@@ -98,9 +99,9 @@ public final class TurnMain {
 
     private static @Nullable Path file(List<String> arguments) throws ConfigurationException {
         if (arguments.size() == 1 && arguments.get(0).startsWith("--config=")) {
-            return Main.path(arguments.get(0).substring("--config=".length()));
+            return Programs.path(arguments.get(0).substring("--config=".length()));
         }
-        return arguments.size() == 2 && arguments.get(0).equals("--config") ? Main.path(arguments.get(1)) : null;
+        return arguments.size() == 2 && arguments.get(0).equals("--config") ? Programs.path(arguments.get(1)) : null;
     }
 
     private static void warnIfWorldReadable(Path file, TurnConfig turn) {
@@ -141,9 +142,9 @@ public final class TurnMain {
                 relay.plan().port(),
                 relay.plan().tlsPort() == 0 ? "" : ", TLS " + relay.plan().tlsPort());
         SystemdNotifier.ready();
-        FileChangeDetector watch = new FileChangeDetector(
-                () -> CertificateReloader.files(config.turn().tls()));
-        while (!stopped.await(CertificateReloader.POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+        FileChangeDetector watch =
+                new FileChangeDetector(() -> config.turn().tls().files());
+        while (!stopped.await(FileChangeDetector.POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
             if (watch.changed()) {
                 renew(source, keys);
             }
@@ -185,7 +186,7 @@ public final class TurnMain {
     private static EmbeddedTurnRelay start(NodeOptions config, RelayAddressPlan plan, SniKeyManager keys)
             throws ConsoleException {
         TurnConfig turn = config.turn();
-        RelayLauncher.check(plan, null);
+        RelayPortCheck.check(plan, null);
         CredentialSnapshot users = CredentialSnapshot.of(turn.users());
         CredentialSnapshot credentials = new CredentialSnapshot(users.users(), turn.keys(), Map.of());
         if (turn.users().isEmpty() && turn.keys().isEmpty()) {
@@ -195,7 +196,7 @@ public final class TurnMain {
                 EmbeddedTurnRelay.start(
                         plan,
                         new EmbeddedTurnRelay.Dependencies(
-                                turn.realm() == null ? TurnService.REALM : turn.realm(),
+                                turn.realmOrDefault(),
                                 () -> credentials,
                                 AlternateServers.NONE,
                                 new RelayEventLogger(System::currentTimeMillis),

@@ -11,8 +11,11 @@ import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.net.ServerTls;
@@ -63,7 +66,13 @@ public record NodeConfig(
     public record Tls(
             @Nullable Path key,
             @Nullable Path certificate,
-            @Nullable Path bundle) {}
+            @Nullable Path bundle) {
+
+        /** Returns the files that are configured. */
+        public List<Path> files() {
+            return Stream.of(key, certificate, bundle).filter(Objects::nonNull).toList();
+        }
+    }
 
     public record Log(LogLevel level, LogFormat format) {
         public static Log read(Options options) throws ConfigurationException {

@@ -3,7 +3,6 @@ package org.trestle.node.edge;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.regex.Pattern;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.edge.protocol.TunnelIdentity;
@@ -18,14 +17,7 @@ import org.trestle.edge.protocol.TunnelIdentity;
  */
 public record EdgeRecord(
         String name, InetSocketAddress address, String fingerprint, TunnelIdentity clusterIdentity, boolean draining) {
-    public static final int DEFAULT_TUNNEL_PORT = 5291;
-
-    private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9._-]{0,61}[a-z0-9])?");
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
-
-    public static boolean isValidName(String name) {
-        return NAME.matcher(name).matches();
-    }
 
     public EdgeRecord withDraining(boolean value) {
         return new EdgeRecord(name, address, fingerprint, clusterIdentity, value);

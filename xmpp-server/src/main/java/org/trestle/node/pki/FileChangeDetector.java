@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * because the files may have changed before the first poll. Not thread-safe; calls may block.
  */
 public final class FileChangeDetector {
+    /** The usual interval between polls. A poll takes a few microseconds. */
+    public static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+
     private final Supplier<Collection<Path>> files;
     private Map<Path, Stamp> known = Map.of();
     private Map<Path, Stamp> last = Map.of();

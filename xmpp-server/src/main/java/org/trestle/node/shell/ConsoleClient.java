@@ -1,5 +1,6 @@
 package org.trestle.node.shell;
 
+import java.io.File;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -194,7 +195,7 @@ public final class ConsoleClient {
      * because that would slow down the start of every command.
      */
     private static ClassLoader withAllJars() throws IOException {
-        Path own = Path.of(System.getProperty("java.class.path"));
+        Path own = Path.of(System.getProperty("java.class.path").split(File.pathSeparator, 2)[0]);
         if (!Files.isRegularFile(own)) {
             return ConsoleClient.class.getClassLoader();
         }

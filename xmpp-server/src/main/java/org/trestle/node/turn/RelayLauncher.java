@@ -1,21 +1,17 @@
 package org.trestle.node.turn;
 
-import java.net.InetAddress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Await;
 import org.trestle.node.ports.ListenAddresses;
-import org.trestle.node.ports.PortCheck;
 import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.RelayEventLogger;
@@ -76,7 +72,7 @@ public final class RelayLauncher {
     /** Starts a relay with the settings in {@code now}. */
     EmbeddedTurnRelay relay(LocalTurnSettings now, String realm, AlternateServers alternates) throws ConsoleException {
         RelayAddressPlan plan = plan(now);
-        check(plan, null);
+        RelayPortCheck.check(plan, null);
         CompletionStage<EmbeddedTurnRelay> starting = EmbeddedTurnRelay.start(
                 plan,
                 new EmbeddedTurnRelay.Dependencies(
@@ -105,33 +101,8 @@ public final class RelayLauncher {
      */
     int move(EmbeddedTurnRelay running, LocalTurnSettings now) throws ConsoleException {
         RelayAddressPlan plan = plan(now);
-        check(plan, running.plan());
+        RelayPortCheck.check(plan, running.plan());
         return await(running.move(plan));
-    }
-
-    /**
-     * Checks that all ports are free. The exception names the process that holds a port.
-     *
-     * @param runningPlan the plan of the running relay, whose ports are excluded; null if none is running
-     */
-    public static void check(RelayAddressPlan plan, @Nullable RelayAddressPlan runningPlan) throws ConsoleException {
-        List<PortCheck.Port> ports = ports(plan);
-        if (runningPlan != null) {
-            ports.removeAll(ports(runningPlan));
-        }
-        PortCheck.check(ports);
-        PortCheck.checkDatagrams(ports);
-    }
-
-    private static List<PortCheck.Port> ports(RelayAddressPlan plan) {
-        List<PortCheck.Port> ports = new ArrayList<>();
-        for (InetAddress address : plan.listen()) {
-            ports.add(new PortCheck.Port("TURN", address, plan.port(), "trestle.turn.port"));
-            if (plan.tlsPort() != 0 && plan.tlsPort() != plan.port()) {
-                ports.add(new PortCheck.Port("TURN over TLS", address, plan.tlsPort(), "trestle.turn.tls-port"));
-            }
-        }
-        return ports;
     }
 
     /**

@@ -46,6 +46,13 @@ public record TurnConfig(
         List<StaticUser> users,
         List<TurnRestSharedSecret> keys) {
 
+    /** The realm that is used if neither the file nor the cluster sets one. */
+    public static final String DEFAULT_REALM = "trestle";
+
+    public String realmOrDefault() {
+        return realm == null ? DEFAULT_REALM : realm;
+    }
+
     /** The inclusive range of ports for allocations. */
     public record PortRange(int first, int last) {
         public int size() {

@@ -39,9 +39,6 @@ import org.trestle.turn.relay.Transport;
 public final class TurnService implements TurnAdminOperations {
     private static final Logger log = LoggerFactory.getLogger(TurnService.class);
 
-    /** The default realm, used until the cluster has one. */
-    public static final String REALM = "trestle";
-
     private final Dependencies dependencies;
     private final TurnConfig config;
     private final RelayEventLogger journal = new RelayEventLogger(System::currentTimeMillis);
@@ -233,7 +230,7 @@ public final class TurnService implements TurnAdminOperations {
         if (shared != null) {
             return shared;
         }
-        return config.realm() == null ? REALM : config.realm();
+        return config.realmOrDefault();
     }
 
     @Override

@@ -17,6 +17,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeStatusReport;
+import org.trestle.edge.protocol.EnrollmentRules;
 import org.trestle.edge.protocol.EnrollmentToken;
 import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.net.ServerIdentity;
@@ -118,7 +119,7 @@ public final class EdgeCommands {
 
     private Confirmation add(ConsoleRequest request) throws ConsoleException {
         String name = request.argument(0).toLowerCase(Locale.ROOT);
-        if (!EdgeRecord.isValidName(name)) {
+        if (!EnrollmentRules.isValidName(name)) {
             throw new ConsoleException("\"" + request.argument(0)
                     + "\" is not a name for an edge: use up to 63 letters, digits, dots and hyphens, such as edge1");
         }
@@ -157,7 +158,7 @@ public final class EdgeCommands {
      */
     private InetSocketAddress address(String text) throws ConsoleException {
         try {
-            NodeAddress given = NodeAddress.parse(text, EdgeRecord.DEFAULT_TUNNEL_PORT);
+            NodeAddress given = NodeAddress.parse(text, EnrollmentRules.DEFAULT_TUNNEL_PORT);
             InetAddress literal = NetUtil.createInetAddressFromIpAddressString(given.host());
             if (literal == null && HostName.problem(given.host()) != null) {
                 throw new IllegalArgumentException("it is neither an IP address nor a host name");

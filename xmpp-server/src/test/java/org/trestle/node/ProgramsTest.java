@@ -4,15 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import org.junit.jupiter.api.Test;
 
-final class MainTest {
+final class ProgramsTest {
     @Test
     void unexpectedExceptionEndsTheProgram() {
-        assertEquals(1, Main.runOrFail(() -> {
+        assertEquals(1, Programs.runOrFail(() -> {
             throw new IllegalStateException("thrown on purpose");
         }));
-        assertEquals(1, Main.runOrFail(() -> {
+        assertEquals(1, Programs.runOrFail(() -> {
             throw new NoClassDefFoundError("thrown on purpose");
         }));
-        assertEquals(0, Main.runOrFail(() -> 0));
+        assertEquals(0, Programs.runOrFail(() -> 0));
     }
 }
