@@ -4,7 +4,7 @@
 
   <groupId>org.trestle</groupId>
   <artifactId>trestle</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>1.0.0</version>
   <packaging>pom</packaging>
 
   <name>Trestle</name>
@@ -470,7 +470,7 @@
           <configuration>
             <archive>
               <manifest>
-                <!-- Provides the version that the programs print and that clients can query (XEP-0092). -->
+                <!-- Lets inventory tools identify the JARs, whose file names omit the version. -->
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               </manifest>
             </archive>

@@ -5,7 +5,7 @@
   <parent>
     <groupId>org.trestle</groupId>
     <artifactId>trestle</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>deploy</artifactId>
@@ -64,6 +64,8 @@
   </dependencies>
 
   <build>
+    <!-- The scripts in this directory refer to the JAR, so its name omits the version. -->
+    <finalName>deploy</finalName>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -185,12 +187,27 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Generates the manual pages and the shell completion from the command definitions. -->
+      <!-- Records the version and the commit, and generates the manual pages and the shell completion from the command definitions. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <version>${exec.plugin.version}</version>
         <executions>
+          <execution>
+            <id>build-info</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${project.basedir}/src/package/build-info</executable>
+              <arguments>
+                <argument>${project.basedir}/..</argument>
+                <argument>${project.version}</argument>
+                <argument>${project.build.directory}/build.properties</argument>
+              </arguments>
+            </configuration>
+          </execution>
           <execution>
             <id>manual</id>
             <phase>prepare-package</phase>

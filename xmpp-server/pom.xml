@@ -5,7 +5,7 @@
   <parent>
     <groupId>org.trestle</groupId>
     <artifactId>trestle</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>xmpp-server</artifactId>

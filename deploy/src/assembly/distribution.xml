@@ -77,6 +77,11 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
+      <source>${project.build.directory}/build.properties</source>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>src/dist/conf/trestle.conf</source>
       <outputDirectory>conf</outputDirectory>
       <fileMode>0644</fileMode>

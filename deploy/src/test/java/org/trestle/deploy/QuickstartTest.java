@@ -66,7 +66,7 @@ final class QuickstartTest {
         }
         Files.createFile(root.resolve("pom.xml"));
         Files.createFile(deploy.resolve("pom.xml"));
-        Files.createFile(deploy.resolve("target/deploy-0.1.0-SNAPSHOT.jar"));
+        Files.createFile(deploy.resolve("target/deploy.jar"));
         program(bin.resolve("trestle"), NODE);
         program(bin.resolve("xmpp"), CONSOLE);
         script = deploy.resolve("quickstart");

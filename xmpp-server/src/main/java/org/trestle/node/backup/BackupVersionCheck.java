@@ -2,17 +2,15 @@ package org.trestle.node.backup;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
+import org.trestle.node.shell.BuildInfo;
 import org.trestle.node.shell.UnusableFileException;
 
 /** Rejects backups from a newer Trestle version, which may contain rows that this version cannot read. */
 final class BackupVersionCheck {
     private static final Pattern NUMBERS = Pattern.compile("(\\d+)\\.(\\d+)\\.(\\d+).*");
-    private static final @Nullable String BUILT =
-            BackupVersionCheck.class.getPackage().getImplementationVersion();
 
     /** The version of this build. */
-    static final String CURRENT = BUILT == null ? "development" : BUILT;
+    static final String CURRENT = BuildInfo.CURRENT.version();
 
     private BackupVersionCheck() {}
 

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
@@ -13,6 +14,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.node.console.Await;
@@ -27,6 +29,7 @@ import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.Subsystem;
 import org.trestle.node.pki.PkiFile;
 import org.trestle.node.pki.PkiFileResolver;
+import org.trestle.node.shell.BuildInfo;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.policy.DrainingNodes;
 
@@ -76,12 +79,14 @@ public final class ClusterCommands implements Subsystem {
     private final Membership membership;
     private final PkiFileResolver files;
     private final XmppServiceToggle service;
+    private final MemberBuilds builds;
 
     public ClusterCommands(Cluster cluster, Membership membership, PkiFileResolver files, XmppServiceToggle service) {
         this.cluster = cluster;
         this.membership = membership;
         this.files = files;
         this.service = service;
+        this.builds = new MemberBuilds(cluster, BuildInfo.CURRENT);
     }
 
     @Override
@@ -181,8 +186,12 @@ public final class ClusterCommands implements Subsystem {
     }
 
     private ClusterReport status(ConsoleRequest request) {
+        Map<NodeId, BuildInfo> memberBuilds = builds.query(cluster.status());
         return new ClusterReport(
-                cluster.status(), new DrainingNodes(cluster.tables()).all().keySet(), request.has(CheckResult.OPTION));
+                cluster.status(),
+                new DrainingNodes(cluster.tables()).all().keySet(),
+                memberBuilds,
+                request.has(CheckResult.OPTION));
     }
 
     private Confirmation enable() throws ConsoleException {

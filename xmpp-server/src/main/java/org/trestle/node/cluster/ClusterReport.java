@@ -2,7 +2,10 @@ package org.trestle.node.cluster;
 
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterStatus;
@@ -13,15 +16,17 @@ import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.DurationText;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
+import org.trestle.node.shell.BuildInfo;
 
 /**
  * The output of {@code xmpp cluster status}. It begins with the lines that the legacy product printed, because scripts
  * parse them; further details follow. A node without a quorum shows its last known state and the age of that state.
  *
  * @param draining the nodes that are draining
+ * @param builds the builds of the members that have reported one
  * @param checked whether the command exits with an error code if this node has no quorum or is still joining
  */
-record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked) {
+record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, BuildInfo> builds, boolean checked) {
     /** Tells the operator how to recover the cluster when this is the only surviving node. */
     static final String RECOVERY_ADVICE =
             "If the other nodes and their disks are permanently lost, recover from this node's "
@@ -52,7 +57,11 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
      *
      * @param isLeader whether it is the leader
      */
-    private record Member(ClusterStatus.Peer peer, boolean isLeader, boolean draining) {}
+    private record Member(
+            ClusterStatus.Peer peer,
+            boolean isLeader,
+            boolean draining,
+            @Nullable BuildInfo build) {}
 
     private static final OutputFields<Member> MEMBER = OutputFields.<Member>of()
             .with("id", OutputSchema.TEXT, member -> member.peer().id())
@@ -67,7 +76,15 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
             .with(
                     "lastHeardMillis",
                     OutputSchema.NUMBER,
-                    member -> millis(member.peer().lastHeard()));
+                    member -> millis(member.peer().lastHeard()))
+            .with(
+                    "version",
+                    OutputSchema.TEXT,
+                    member -> member.build() == null ? null : member.build().version())
+            .with(
+                    "commit",
+                    OutputSchema.TEXT,
+                    member -> member.build() == null ? null : member.build().commit());
 
     static final OutputFields<ClusterReport> FIELDS = OutputFields.<ClusterReport>of()
             .with("state", OutputSchema.TEXT, ClusterReport::state)
@@ -97,7 +114,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
 
     private List<Member> members() {
         return status.peers().stream()
-                .map(peer -> new Member(peer, isLeader(peer), draining.contains(peer.id())))
+                .map(peer -> new Member(peer, isLeader(peer), draining.contains(peer.id()), builds.get(peer.id())))
                 .toList();
     }
 
@@ -127,6 +144,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
         }
         text.append(lacksQuorum() ? "Nodes, as last known:\n" : "Nodes:\n");
         nodes(text);
+        versions(text);
         ReplicatedStateMemoryUsage state = status.state();
         if (state != null) {
             text.append("Replicated state: ").append(state.summary()).append('\n');
@@ -158,6 +176,22 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
                     .append(peer.diskStalled() ? ", DISK STALLED" : "")
                     .append('\n');
         }
+    }
+
+    /** Lists the members by build, so that a cluster that is not being upgraded needs one line. */
+    private void versions(StringBuilder text) {
+        Map<String, List<String>> namesByBuild = new LinkedHashMap<>();
+        for (ClusterStatus.Peer peer : status.peers()) {
+            BuildInfo build = builds.get(peer.id());
+            namesByBuild
+                    .computeIfAbsent(build == null ? "not reported" : build.text(), first -> new ArrayList<>())
+                    .add(peer.name());
+        }
+        namesByBuild.forEach((build, names) -> text.append("Version of ")
+                .append(String.join(", ", names))
+                .append(": ")
+                .append(build)
+                .append('\n'));
     }
 
     private void advice(StringBuilder text) {

@@ -84,7 +84,7 @@ public final class Manual {
                 .entry(List.of("--node DIR"), "the data directory of the node to contact")
                 .entry(List.of("--json"), "prints the result as one JSON object")
                 .entry(List.of("--help"), "shows the arguments and options of a command")
-                .entry(List.of("--version"), "shows the versions of Trestle and Java")
+                .entry(List.of("--version"), "shows the version and commit of Trestle, and the version of Java")
                 .section("Exit status")
                 .text("0: success. 1: failure; the output gives the reason. 2: with --check, this node is "
                         + "not serving clients.")

@@ -37,6 +37,7 @@ public final class ConsoleClient {
             trestle bridge --config FILE               runs the call bridge that hosts spaces
             trestle edge init | run [--config FILE]    prepares and runs an edge in the DMZ ("trestle edge --help")
             trestle doctor [--config FILE]             diagnoses problems, even when no node is running
+            trestle version                            prints the installed version and its commit
             trestle manual PAGE                        prints a manual page: trestle, xmpp or trestle.conf
             trestle completion                         prints the completion script for bash and zsh
             xmpp [--node DIR] COMMAND                  users, call bridges, domains, and the cluster (xmpp cluster ...)
@@ -116,7 +117,8 @@ public final class ConsoleClient {
                 commandLine.remove(i--);
             }
         }
-        if (!commandLine.isEmpty() && commandLine.get(0).equals("--version")) {
+        if ((!commandLine.isEmpty() && commandLine.get(0).equals("--version"))
+                || (program.equals("trestle") && commandLine.equals(List.of("version")))) {
             return version();
         }
         if (program.equals("trestle") && asksForHelp(commandLine) && commandLine.size() < 2) {
@@ -306,9 +308,8 @@ public final class ConsoleClient {
     }
 
     private int version() throws IOException {
-        String version = ConsoleClient.class.getPackage().getImplementationVersion();
         out.write(utf8("Trestle "
-                .concat(version == null ? "development" : version)
+                .concat(BuildInfo.CURRENT.text())
                 .concat(", Java ")
                 .concat(System.getProperty("java.version"))
                 .concat("\n")));

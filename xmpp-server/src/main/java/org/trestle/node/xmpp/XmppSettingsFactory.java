@@ -5,7 +5,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import java.util.Optional;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,11 +14,11 @@ import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.ports.ListenAddresses;
+import org.trestle.node.shell.BuildInfo;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.policy.SessionLimits;
-import org.trestle.xmpp.server.XmppServer;
 import org.trestle.xmpp.server.XmppSettings;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamLimits;
@@ -104,7 +103,7 @@ public final class XmppSettingsFactory {
                 sessions().withCapacity(SessionCapacity.ofThisNode(limits.anonymousSessionsPerAddress())),
                 services,
                 logins,
-                version(),
+                BuildInfo.CURRENT.version(),
                 null);
     }
 
@@ -150,10 +149,5 @@ public final class XmppSettingsFactory {
                 defaults.slowReaderTimeout(),
                 defaults.idleTimeout(),
                 defaults.pingTimeout());
-    }
-
-    private static String version() {
-        return Optional.ofNullable(XmppServer.class.getPackage().getImplementationVersion())
-                .orElse("development");
     }
 }

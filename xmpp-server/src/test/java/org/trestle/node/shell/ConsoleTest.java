@@ -244,6 +244,7 @@ final class ConsoleTest {
         Run version = type(null, "turn", "--version");
         assertEquals(0, version.exit());
         assertTrue(version.out().matches("Trestle \\S+, Java \\S+\n"), version.out());
+        assertEquals(version, type(null, "trestle", "version"));
     }
 
     @Test

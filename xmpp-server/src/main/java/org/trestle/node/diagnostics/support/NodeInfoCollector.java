@@ -18,10 +18,10 @@ import org.trestle.net.SubjectAltNames;
 import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.settings.LocalNodeSettings;
+import org.trestle.node.shell.BuildInfo;
 
 /** Collects the information about this node that no command shows. Thread-safe and non-blocking. */
 public final class NodeInfoCollector {
-    private static final String VERSION = NodeInfoCollector.class.getPackage().getImplementationVersion();
 
     private final Dependencies dependencies;
 
@@ -69,7 +69,7 @@ public final class NodeInfoCollector {
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("Time", dependencies.clock().instant().truncatedTo(ChronoUnit.SECONDS));
         facts.put("Started", Instant.ofEpochMilli(java.getStartTime()).truncatedTo(ChronoUnit.SECONDS));
-        facts.put("Trestle", VERSION == null ? "development" : VERSION);
+        facts.put("Trestle", BuildInfo.CURRENT.text());
         facts.put("Java", java.getVmName() + " " + java.getVmVersion());
         facts.put(
                 "Java options",
