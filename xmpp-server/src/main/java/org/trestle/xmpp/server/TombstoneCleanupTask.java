@@ -7,14 +7,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.task.ClusterTask;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.Store;
 import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore;
@@ -25,32 +24,24 @@ import org.trestle.xmpp.feature.roster.SubscriptionCleaner;
 
 /**
  * Removes the remaining data of deleted accounts and call bridges (see {@link DeletedAccountTombstones}) in the background, whether
- * or not XMPP is enabled on this node. The leader starts at once; the other nodes start after a delay, in case the
- * leader has failed. Thread-safe.
+ * or not XMPP is enabled on this node. Thread-safe.
  */
 public final class TombstoneCleanupTask implements AutoCloseable {
-    static final Duration RETRY_DELAY = Duration.ofSeconds(3);
+    /** How often a node checks whether all members have been upgraded, which {@link #removeOrphans} requires. */
+    private static final Duration UPGRADE_CHECK_INTERVAL = Duration.ofSeconds(3);
 
     private final Cluster cluster;
-    private final Timers timers;
     private final Executor executor;
-    private final BackgroundTaskHealth monitor;
+    private final ClusterTask task;
     private final AffiliationCleaner affiliations;
     private final DeletedAccountTombstones names;
     private final List<ListenerRegistration> subscriptions;
-
-    /** True from the moment at which a cleanup run is scheduled until that run has finished. */
-    private final AtomicBoolean active = new AtomicBoolean();
-
-    private volatile boolean closed;
 
     /** Creates the cleanup task. {@code executor} reads all rooms and rosters, so it must not be an event loop. */
     public TombstoneCleanupTask(
             Cluster cluster, Store store, Timers timers, Executor executor, MeterRegistry registry) {
         this.cluster = cluster;
-        this.timers = timers;
         this.executor = executor;
-        this.monitor = new BackgroundTaskHealth("deleted-account-cleanup", registry);
         Tables tables = cluster.tables();
         this.affiliations = new AffiliationCleaner(tables, executor);
         this.names = new DeletedAccountTombstones(
@@ -62,10 +53,16 @@ public final class TombstoneCleanupTask implements AutoCloseable {
                         new SubscriptionCleaner(tables, executor)::removeDeleted,
                         new DeletedAccountPubSubCleaner(new PubSubStore(cluster, store, timers), executor),
                         new StoredDataCleaner(tables, store)));
+        this.task = new ClusterTask(
+                cluster,
+                timers,
+                new BackgroundTaskHealth("deleted-account-cleanup", registry),
+                this::hasWork,
+                this::clean);
         this.subscriptions = List.of(
-                tables.watch(DeletedAccountTombstones.TABLE, (before, after) -> schedule(Duration.ZERO)),
-                tables.watch(DeletedAccountTombstones.MIGRATIONS, (before, after) -> schedule(Duration.ZERO)),
-                cluster.onServing(serving -> schedule(Duration.ZERO)));
+                tables.watch(DeletedAccountTombstones.TABLE, (before, after) -> task.request(Duration.ZERO)),
+                tables.watch(DeletedAccountTombstones.MIGRATIONS, (before, after) -> task.request(Duration.ZERO)),
+                cluster.onServing(serving -> task.request(Duration.ZERO)));
     }
 
     /**
@@ -80,37 +77,15 @@ public final class TombstoneCleanupTask implements AutoCloseable {
         return cluster.tables().image().size(DeletedAccountTombstones.TABLE) > 0 || !names.isTracked();
     }
 
-    private void schedule(Duration delay) {
-        if (!closed && hasWork() && active.compareAndSet(false, true)) {
-            timers.after(delay, () -> {
-                if (cluster.status().role() == NodeRole.LEADER) {
-                    run();
-                } else {
-                    timers.after(RETRY_DELAY, this::run);
-                }
-            });
-        }
-    }
-
-    private void run() {
-        if (!hasWork()) {
-            monitor.succeeded(); // Another node has finished the cleanup.
-        }
-        if (closed || !cluster.serving() || !hasWork()) {
-            active.set(false);
-            schedule(RETRY_DELAY);
-            return;
-        }
-        monitor.watch(CompletableFuture.supplyAsync(names::cleanAll, executor)
-                        .thenCompose(cleaned -> cleaned)
-                        .thenComposeAsync(cleaned -> removeOrphans(), executor))
-                .whenComplete((done, failure) -> {
-                    if (failure == null) {
-                        active.set(false);
-                        schedule(names.isTracked() ? Duration.ZERO : RETRY_DELAY);
-                    } else {
-                        timers.after(RETRY_DELAY, this::run);
+    private CompletionStage<Boolean> clean() {
+        return CompletableFuture.supplyAsync(names::cleanAll, executor)
+                .thenCompose(cleaned -> cleaned)
+                .thenComposeAsync(cleaned -> removeOrphans(), executor)
+                .thenApply(done -> {
+                    if (!names.isTracked()) {
+                        task.request(UPGRADE_CHECK_INTERVAL);
                     }
+                    return false;
                 });
     }
 
@@ -134,7 +109,7 @@ public final class TombstoneCleanupTask implements AutoCloseable {
 
     @Override
     public void close() {
-        closed = true;
+        task.close();
         subscriptions.forEach(ListenerRegistration::close);
     }
 }

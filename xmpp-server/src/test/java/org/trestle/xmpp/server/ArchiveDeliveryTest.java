@@ -119,6 +119,26 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
     }
 
     @Test
+    void theSequenceNumbersOfEndedSessionsAreDeletedWhileTheLeaderRunsNoXmpp() throws Exception {
+        enabled(alice);
+        enabled(bob);
+        alice.chat(bob.jid, "1");
+        bob.expectMessage("1");
+        bob.chat(alice.jid, "2");
+        alice.expectMessage("2");
+        alice.closeStream();
+        cluster.node(2).leads = true;
+        cluster.node(2).core.close("XMPP is disabled", false);
+        cluster.node(2).core.closeRouter(false);
+        cluster.settle();
+        assertEquals(2, cluster.node(1).tables.size("archive-senders"));
+
+        cluster.timers.advance(Duration.ofSeconds(35));
+        assertEquals(1, cluster.node(1).tables.rows("archive-senders", BOB).size());
+        assertEquals(1, cluster.node(1).tables.size("archive-senders"));
+    }
+
+    @Test
     void theStandbySuppliesWhatTheRecipientsNodeNeverApplied() throws Exception {
         String id = enabled(bob);
         alice.chat(bob.jid, "1");

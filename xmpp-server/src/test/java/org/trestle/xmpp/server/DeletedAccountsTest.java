@@ -31,6 +31,7 @@ import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.task.ClusterTask;
 import org.trestle.node.backup.TestBackup;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveIdentifier;
@@ -85,7 +86,7 @@ final class DeletedAccountsTest extends RoomFixture {
 
     private void awaitCleanup() throws Exception {
         for (int i = 0; i < 2; i++) {
-            cluster.timers.advance(TombstoneCleanupTask.RETRY_DELAY);
+            cluster.timers.advance(ClusterTask.FOLLOWER_DELAY);
             cluster.settleAll();
         }
     }

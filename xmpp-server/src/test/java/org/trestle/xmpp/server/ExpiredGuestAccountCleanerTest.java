@@ -13,7 +13,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.task.ClusterTask;
 import org.trestle.xmpp.stream.StreamError;
 
 /**
@@ -68,7 +71,7 @@ final class ExpiredGuestAccountCleanerTest {
         cluster.kill(cluster.node(0));
         cluster.timers.advance(HOUR);
         assertTrue(cluster.node(1).accounts.exists(GUEST), "the followers wait for the leader first");
-        cluster.timers.advance(ExpiredGuestAccountCleaner.FOLLOWER_DELAY);
+        cluster.timers.advance(ClusterTask.FOLLOWER_DELAY);
         assertFalse(cluster.node(1).accounts.exists(GUEST));
         assertFalse(cluster.node(2).accounts.exists(GUEST));
         cluster.log().cut(cluster.node(0).id, false);
@@ -108,8 +111,9 @@ final class ExpiredGuestAccountCleanerTest {
         assertEquals(1, cluster.node(2).tables.rows("of-account.blocking").size());
     }
 
-    @Test
-    void theLeaderRemovesOrphanedRows() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void orphanedRowsAreRemoved(boolean leaderRunsXmpp) throws Exception {
         CompletableFuture<Void> gone = new CompletableFuture<>();
         cluster.node(2).tables.watch("of-account.other-form", (before, after) -> {
             if (after == null) {
@@ -121,8 +125,8 @@ final class ExpiredGuestAccountCleanerTest {
                 .commit(Change.of()
                         .put("of-account.other-form", "former@" + TestCluster.DOMAIN, new byte[1])
                         .build()));
-        cluster.node(1).leads = true;
-        cluster.timers.advance(ExpiredGuestAccountCleaner.SWEEP_INTERVAL);
+        cluster.node(1).leads = leaderRunsXmpp;
+        cluster.timers.advance(ExpiredGuestAccountCleaner.SWEEP_INTERVAL.plusSeconds(5));
         await(gone);
         assertEquals(
                 1,

@@ -126,16 +126,18 @@ final class FederationTest {
         }
     }
 
-    @Test
-    void deletingAnAccountCancelsTheSubscriptionsOfRemoteContacts() throws Exception {
-        createAccount("jack");
-        a.cluster.node(0).leads = true;
-        try (Wire contact = b.available(0, "contact")) {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void deletingAnAccountCancelsTheSubscriptionsOfRemoteContacts(boolean leaderRunsXmpp) throws Exception {
+        String name = "jack-" + leaderRunsXmpp;
+        createAccount(name);
+        a.cluster.node(0).leads = leaderRunsXmpp;
+        try (Wire contact = b.available(0, "contact-" + leaderRunsXmpp)) {
             contact.send("<iq type='get' id='r'><query xmlns='jabber:iq:roster'/></iq>")
                     .until("id=.r.");
-            approve("jack", contact, "contact");
-            await(a.cluster.node(0).accounts.del("jack@a.test"));
-            contact.until("from=.jack@a.test.[^>]*type=.unsubscribed");
+            approve(name, contact, "contact-" + leaderRunsXmpp);
+            await(a.cluster.node(0).accounts.del(name + "@a.test"));
+            contact.until("from=." + name + "@a.test.[^>]*type=.unsubscribed");
         }
     }
 

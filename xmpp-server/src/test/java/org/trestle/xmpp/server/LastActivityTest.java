@@ -6,9 +6,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
@@ -126,14 +129,18 @@ final class LastActivityTest {
         assertEquals("602", seconds(later, "bob@" + SERVER), "the time is read from the table");
     }
 
-    @Test
-    void theLeaderRecordsTheLogoutsOfALostNode() throws Exception {
-        cluster.node(1).leads = true;
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theLogoutsOfALostNodeAreRecordedOnce(boolean leaderRunsXmpp) throws Exception {
+        cluster.node(1).leads = leaderRunsXmpp;
         cluster.node(0).client("bob", "b");
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
-        cluster.timers.advance(Duration.ofSeconds(5));
+        AtomicInteger writes = new AtomicInteger();
+        cluster.node(2).tables.watch(TABLE, (before, after) -> writes.incrementAndGet());
+        cluster.timers.advance(Duration.ofSeconds(15));
         assertEquals(1, cluster.node(2).tables.rows(TABLE).size());
+        assertEquals(1, writes.get());
     }
 
     @Test

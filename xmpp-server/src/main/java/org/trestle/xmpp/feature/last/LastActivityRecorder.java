@@ -3,16 +3,20 @@ package org.trestle.xmpp.feature.last;
 import io.micrometer.core.instrument.Counter;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.LastSeen;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterSessionDirectory;
-import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.task.ClusterTask;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.FeatureServices;
 
@@ -37,14 +41,18 @@ final class LastActivityRecorder implements ClusterSessionDirectory.Listener {
     static final int MAX_PENDING_ACCOUNTS = 20_000;
 
     /**
-     * An update of an account's last activity that has not been committed yet. {@code lost} is true if the session
-     * ended because its node failed. In that case every surviving node queues the update, but only the Raft leader
-     * commits it.
+     * A logout that every node has observed, because the session's node was lost.
+     *
+     * @param stored the logout that was stored at that moment. If it changes, another node has recorded this logout or a
+     *     later one.
      */
-    private record Update(LastSeen seen, boolean lost) {}
+    private record LostLogout(Instant time, @Nullable Instant stored) {}
 
     private final FeatureServices services;
-    private final Map<String, Update> waiting = new ConcurrentHashMap<>();
+    private final Map<String, LastSeen> waiting = new ConcurrentHashMap<>();
+
+    private final Map<String, LostLogout> lostLogouts = new ConcurrentHashMap<>();
+    private final ClusterTask lostLogoutWriter;
     /**
      * The time at which each account's last session ended, for recent logouts on any node. It answers queries until the
      * logout has been committed to the replicated table.
@@ -60,13 +68,15 @@ final class LastActivityRecorder implements ClusterSessionDirectory.Listener {
         this.services = services;
         this.dropped = services.registry().counter("xmpp.last.dropped");
         this.monitor = new BackgroundTaskHealth("last-activity", services.registry());
+        this.lostLogoutWriter = new ClusterTask(
+                services.cluster(), services.timers(), monitor, () -> !lostLogouts.isEmpty(), this::writeLostLogouts);
         arm();
     }
 
     @Override
     public void bound(Binding binding) {
         if (binding.node().equals(services.cluster().self())) {
-            enqueue(binding.account(), new Update(new LastSeen(now(), null), false));
+            enqueue(binding.account(), new LastSeen(now(), null));
         }
     }
 
@@ -78,8 +88,13 @@ final class LastActivityRecorder implements ClusterSessionDirectory.Listener {
         if (last && (recentLogouts.size() < MAX_PENDING_ACCOUNTS || recentLogouts.containsKey(binding.account()))) {
             recentLogouts.put(binding.account(), now());
         }
-        if (last && (lost || binding.node().equals(services.cluster().self()))) {
-            enqueue(binding.account(), new Update(new LastSeen(null, now()), lost));
+        if (last && binding.node().equals(services.cluster().self())) {
+            enqueue(binding.account(), new LastSeen(null, now()));
+        } else if (last && lost && hasRoom(lostLogouts, binding.account())) {
+            lostLogouts.put(
+                    binding.account(),
+                    new LostLogout(now(), stored(binding.account()).logout()));
+            lostLogoutWriter.request(PERIOD);
         }
     }
 
@@ -87,12 +102,45 @@ final class LastActivityRecorder implements ClusterSessionDirectory.Listener {
         return services.timers().now();
     }
 
-    private void enqueue(String account, Update update) {
-        if (waiting.size() >= MAX_PENDING_ACCOUNTS && !waiting.containsKey(account)) {
-            dropped.increment();
-            return;
+    private void enqueue(String account, LastSeen update) {
+        if (hasRoom(waiting, account)) {
+            waiting.merge(account, update, LastSeen::merge);
         }
-        waiting.merge(account, update, (old, now) -> new Update(old.seen.merge(now.seen), old.lost && now.lost));
+    }
+
+    private boolean hasRoom(Map<String, ?> updates, String account) {
+        if (updates.size() >= MAX_PENDING_ACCOUNTS && !updates.containsKey(account)) {
+            dropped.increment();
+            return false;
+        }
+        return true;
+    }
+
+    private LastSeen stored(String account) {
+        return LastSeen.of(services.cluster().tables(), account);
+    }
+
+    private CompletionStage<Boolean> writeLostLogouts() {
+        Map<String, LostLogout> batch = new HashMap<>();
+        lostLogouts.entrySet().stream()
+                .limit(MAX_BATCH_ACCOUNTS)
+                .forEach(each -> batch.put(each.getKey(), each.getValue()));
+        Change.Builder change = Change.of();
+        batch.forEach((account, logout) -> {
+            LastSeen stored = stored(account);
+            if (Objects.equals(stored.logout(), logout.stored)
+                    && services.accounts().exists(account)) {
+                stored.merge(new LastSeen(null, logout.time)).write(change, account);
+            }
+        });
+        Change built = change.build();
+        CompletionStage<?> written = built.ops().isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : services.cluster().tables().commit(built);
+        return written.thenApply(done -> {
+            batch.forEach(lostLogouts::remove);
+            return !lostLogouts.isEmpty();
+        });
     }
 
     private void arm() {
@@ -110,17 +158,15 @@ final class LastActivityRecorder implements ClusterSessionDirectory.Listener {
         if (waiting.isEmpty() || !services.cluster().serving()) {
             return;
         }
-        boolean leads = services.cluster().status().role() == NodeRole.LEADER;
-        Map<String, Update> batch = new ConcurrentHashMap<>();
+        Map<String, LastSeen> batch = new ConcurrentHashMap<>();
         Change.Builder change = Change.of();
         for (String account : List.copyOf(waiting.keySet())) {
-            Update update = waiting.remove(account);
-            if (update == null
-                    || (update.lost && !leads)
-                    || !services.accounts().exists(account)) {
+            LastSeen update = waiting.remove(account);
+            if (update == null || !services.accounts().exists(account)) {
+
                 continue;
             }
-            LastSeen.of(services.cluster().tables(), account).merge(update.seen).write(change, account);
+            stored(account).merge(update).write(change, account);
             batch.put(account, update);
             if (batch.size() == MAX_BATCH_ACCOUNTS) {
                 break;
@@ -131,8 +177,7 @@ final class LastActivityRecorder implements ClusterSessionDirectory.Listener {
         } else {
             monitor.watch(services.cluster().tables().commit(change.build())).whenComplete((done, failed) -> {
                 if (failed != null) {
-                    batch.forEach((account, old) ->
-                            waiting.merge(account, old, (now, same) -> new Update(old.seen.merge(now.seen), now.lost)));
+                    batch.forEach((account, old) -> waiting.merge(account, old, (now, same) -> old.merge(now)));
                 }
             });
         }
@@ -145,7 +190,7 @@ final class LastActivityRecorder implements ClusterSessionDirectory.Listener {
     @Nullable
     Instant logout(String account) {
         Instant seen = recentLogouts.get(account);
-        return seen == null ? LastSeen.of(services.cluster().tables(), account).logout() : seen;
+        return seen == null ? stored(account).logout() : seen;
     }
 
     /** Returns the number of accounts that wait to be committed. */
@@ -155,6 +200,7 @@ final class LastActivityRecorder implements ClusterSessionDirectory.Listener {
 
     void close() {
         open = false;
+        lostLogoutWriter.close();
         Timers.Timer armed = timer;
         if (armed != null) {
             armed.cancel();

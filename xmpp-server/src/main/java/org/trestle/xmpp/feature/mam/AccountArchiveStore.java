@@ -2,24 +2,18 @@ package org.trestle.xmpp.feature.mam;
 
 import io.netty.channel.EventLoop;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.time.Timers;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.StoreException;
@@ -43,22 +37,12 @@ import org.trestle.xmpp.stanza.Message;
  * resends after a failover is therefore archived and delivered only once. Thread-safe.
  */
 final class AccountArchiveStore implements AutoCloseable {
-    private static final String SENDERS = ArchiveDeduplicationTable.TABLE;
-
-    private static final Duration CLEANUP_INTERVAL = Duration.ofSeconds(30);
-    private static final int MAX_CLEANUP_ROWS = 5_000;
-    private static final int ROWS_PER_CHANGE = 200;
-
-    /**
-     * The number of cleanup intervals for which the sequence number of an idle server-to-server stream is kept. That
-     * number is stored to detect duplicate messages.
-     */
-    private static final int STREAM_RETENTION_INTERVALS = 20;
 
     private final FeatureServices services;
     private final MessageStorageHooks storedMessages;
     private final Tables tables;
     private final BackgroundTaskHealth cleanup;
+    private final EndedSenderCleaner endedSenders;
     private final long submitter = new SecureRandom().nextLong();
     private final Map<EventLoop, ArchiveBatcher> batchers = new ConcurrentHashMap<>();
 
@@ -68,22 +52,12 @@ final class AccountArchiveStore implements AutoCloseable {
      */
     private final Map<Long, CompletionStage<?>> lateCopies = new ConcurrentHashMap<>();
 
-    /**
-     * The index of the last applied log entry, as recorded at each recent cleanup run, oldest first. Only the cleanup
-     * task uses this queue.
-     */
-    private final Queue<Long> recentIndexes = new ConcurrentLinkedQueue<>();
-
-    private volatile long oldIndex;
-    private volatile Timers.@Nullable Timer timer;
-    private volatile boolean closed;
-
     AccountArchiveStore(FeatureServices services, MessageStorageHooks storedMessages) {
         this.services = services;
         this.storedMessages = storedMessages;
         this.tables = services.cluster().tables();
         this.cleanup = new BackgroundTaskHealth("archive-senders", services.registry());
-        cleanUpLater(CLEANUP_INTERVAL, this::cleanUp);
+        this.endedSenders = new EndedSenderCleaner(services.cluster(), services.timers(), cleanup);
     }
 
     /** Returns whether this server process submitted the archived message that has this routing information. */
@@ -224,54 +198,8 @@ final class AccountArchiveStore implements AutoCloseable {
         }
     }
 
-    private void cleanUpLater(Duration delay, Runnable task) {
-        if (!closed) {
-            timer = services.timers().after(delay, task);
-        }
-    }
-
-    private void cleanUp() {
-        recentIndexes.add(services.cluster().directory().appliedIndex());
-        if (recentIndexes.size() > STREAM_RETENTION_INTERVALS) {
-            oldIndex = recentIndexes.remove();
-        }
-        deleteEndedSenders();
-    }
-
-    /**
-     * Deletes the stored sequence numbers of sessions that have ended. These numbers serve only to detect duplicate
-     * messages. Only the Raft leader performs the deletion.
-     */
-    private void deleteEndedSenders() {
-        if (tables.size(SENDERS) == 0 || services.cluster().status().role() != NodeRole.LEADER) {
-            cleanUpLater(CLEANUP_INTERVAL, this::cleanUp);
-            return;
-        }
-        List<String> ended = tables.rows(SENDERS).stream()
-                .filter(row -> ArchiveDeduplicationTable.isObsolete(
-                        row, services.cluster().directory(), oldIndex))
-                .map(Row::key)
-                .limit(MAX_CLEANUP_ROWS)
-                .toList();
-        for (int from = 0; from < ended.size(); from += ROWS_PER_CHANGE) {
-            Change.Builder change = Change.of();
-            ended.subList(from, Math.min(ended.size(), from + ROWS_PER_CHANGE))
-                    .forEach(key -> change.delete(SENDERS, key));
-            cleanup.watch(tables.commit(change.build()));
-        }
-        if (ended.size() == MAX_CLEANUP_ROWS) {
-            cleanUpLater(Duration.ofSeconds(1), this::deleteEndedSenders);
-        } else {
-            cleanUpLater(CLEANUP_INTERVAL, this::cleanUp);
-        }
-    }
-
     @Override
     public void close() {
-        closed = true;
-        Timers.Timer scheduled = timer;
-        if (scheduled != null) {
-            scheduled.cancel();
-        }
+        endedSenders.close();
     }
 }

@@ -1,11 +1,11 @@
 package org.trestle.xmpp.feature.roster;
 
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.task.ClusterTask;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaRouter;
@@ -21,11 +21,6 @@ import org.trestle.xmpp.stanza.Presence;
  * shortly afterwards in case the leader has failed. Each update is conditional, so repeating it has no effect.
  */
 final class DeletedRosterHandler {
-    /**
-     * How long a Raft follower waits before it cancels a deleted account's subscriptions itself. The leader normally
-     * does so within this time.
-     */
-    static final Duration FOLLOWER_DELAY = Duration.ofSeconds(3);
 
     private final Cluster cluster;
     private final Timers timers;
@@ -53,25 +48,23 @@ final class DeletedRosterHandler {
         }
         RosterStore.VersionedRoster last = rosters.decoded(account, before);
         if (last != null) {
-            timers.after(Duration.ZERO, () -> {
-                if (cluster.self().equals(cluster.status().leader())) {
-                    notifyOtherServers(account, last.roster());
-                    end(account, last.roster());
-                } else {
-                    timers.after(FOLLOWER_DELAY, () -> end(account, last.roster()));
-                }
+            ClusterTask.once(cluster, timers, () -> {
+                notifyOtherServers(account, last.roster());
+                end(account, last.roster());
             });
         }
     }
 
     /**
-     * Sends subscription cancellations to the deleted account's contacts on other servers. Only the Raft leader does
-     * this, because a later duplicate from another node could cancel the subscriptions of a new account with the same
-     * name.
+     * Sends subscription cancellations to the deleted account's contacts on other servers. Every node does so, because
+     * none can tell whether another one has, and a server ignores a duplicate (RFC 6121 3.2.3 and 3.3.3). A subscription
+     * of a new account with the same name is kept.
      */
     private void notifyOtherServers(BareJid account, Roster last) {
+        Roster current = rosters.of(account).roster();
         for (Contact contact : last.contacts()) {
             if (contact.state() != SubscriptionState.NONE
+                    && current.contact(contact.jid()).state() == SubscriptionState.NONE
                     && endpoints.remoteDomains().isRemote(contact.jid().domain())) {
                 router.route(Presence.of(Presence.Type.UNSUBSCRIBE, account, contact.jid()), null);
                 router.route(Presence.of(Presence.Type.UNSUBSCRIBED, account, contact.jid()), null);

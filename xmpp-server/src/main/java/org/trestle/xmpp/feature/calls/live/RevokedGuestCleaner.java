@@ -10,13 +10,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.task.ClusterTask;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.calls.space.GuestPolicy;
 import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
@@ -24,8 +23,8 @@ import org.trestle.xmpp.feature.calls.space.MeetingSpace;
 import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore;
 
 /**
- * Expires the guest accounts whose link, passcode or policy has been revoked, which also ends their sessions. The leader
- * does the work; the other nodes check a little later, in case the leader has failed. Thread-safe.
+ * Expires the guest accounts whose link, passcode or policy has been revoked, which also ends their sessions.
+ * Thread-safe.
  */
 public final class RevokedGuestCleaner implements AutoCloseable {
     /** Gives the call bridge the time to tell the guests why their call ends. */
@@ -33,30 +32,29 @@ public final class RevokedGuestCleaner implements AutoCloseable {
 
     private static final int MAX_ACCOUNTS_PER_RUN = 500;
 
-    private final Cluster cluster;
     private final Accounts accounts;
     private final Timers timers;
-    private final Executor executor;
     private final MeetingSpaceStore spaces;
     private final GuestPolicyStore policy;
     private final GuestAdmissionStore guests;
-    private final BackgroundTaskHealth health;
+    private final ClusterTask task;
     private final List<ListenerRegistration> subscriptions;
-    private final AtomicBoolean scheduled = new AtomicBoolean();
-    private volatile boolean closed;
 
     /** @param executor reads the rows of all guests, so it must not be an event loop */
     public RevokedGuestCleaner(
             Cluster cluster, Accounts accounts, Timers timers, Executor executor, MeterRegistry registry) {
-        this.cluster = cluster;
         this.accounts = accounts;
         this.timers = timers;
-        this.executor = executor;
         Tables tables = cluster.tables();
         this.spaces = new MeetingSpaceStore(tables, new SecureRandom());
         this.policy = new GuestPolicyStore(tables);
         this.guests = new GuestAdmissionStore(tables);
-        this.health = new BackgroundTaskHealth("revoked-guest-cleanup", registry);
+        this.task = new ClusterTask(
+                cluster,
+                timers,
+                new BackgroundTaskHealth("revoked-guest-cleanup", registry),
+                () -> !guests.isEmpty(),
+                () -> CompletableFuture.completedFuture(null).thenComposeAsync(start -> expireRevoked(), executor));
         this.subscriptions = List.of(
                 spaces.onChanged(this::schedule),
                 policy.onChanged(this::schedule),
@@ -70,32 +68,11 @@ public final class RevokedGuestCleaner implements AutoCloseable {
     }
 
     private void schedule() {
-        if (!closed && !guests.isEmpty() && scheduled.compareAndSet(false, true)) {
-            timers.after(DELAY, () -> {
-                if (cluster.status().role() == NodeRole.LEADER) {
-                    run();
-                } else {
-                    timers.after(DELAY, this::run);
-                }
-            });
-        }
+        task.request(DELAY);
     }
 
-    private void run() {
-        scheduled.set(false);
-        if (closed || !cluster.serving()) {
-            return;
-        }
-        health.watch(CompletableFuture.completedFuture(null).thenComposeAsync(start -> expireRevoked(), executor))
-                .whenComplete((count, failure) -> {
-                    if (failure != null || count == MAX_ACCOUNTS_PER_RUN) {
-                        schedule();
-                    }
-                });
-    }
-
-    /** Completes with the number of accounts that it has expired. */
-    private CompletionStage<Integer> expireRevoked() {
+    /** Completes with true if more accounts may have to be expired. */
+    private CompletionStage<Boolean> expireRevoked() {
         GuestPolicy rules = policy.get();
         Map<GuestAdmissionStore.Origin, Boolean> revoked = new HashMap<>();
         List<CompletableFuture<Void>> changes = new ArrayList<>();
@@ -112,7 +89,7 @@ public final class RevokedGuestCleaner implements AutoCloseable {
             }
         });
         return CompletableFuture.allOf(changes.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> changes.size());
+                .thenApply(done -> changes.size() == MAX_ACCOUNTS_PER_RUN);
     }
 
     private boolean isRevoked(GuestAdmissionStore.Origin origin, GuestPolicy rules) {
@@ -122,7 +99,7 @@ public final class RevokedGuestCleaner implements AutoCloseable {
 
     @Override
     public void close() {
-        closed = true;
+        task.close();
         subscriptions.forEach(ListenerRegistration::close);
     }
 }
