@@ -2,7 +2,7 @@ package org.trestle.xmpp.endpoint;
 
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import org.trestle.xmpp.endpoint.order.LogAndDirectDeliveryBarrier;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
@@ -21,7 +21,7 @@ import org.trestle.xmpp.stanza.Stanza;
 public record EndpointStanzaSequencerAdapter(Endpoint endpoint, Consumer<Stanza> handler)
         implements SenderStanzaSequencer.Sender {
     @Override
-    public LogAndDirectDeliveryBarrier paths() {
+    public DeliveryPaths paths() {
         return endpoint.context().router().paths();
     }
 

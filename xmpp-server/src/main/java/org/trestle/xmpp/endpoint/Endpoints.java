@@ -11,24 +11,13 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.stanza.Stanza;
 
 /**
  * This node's endpoints (client sessions and component connections), indexed by the ID that they have in the cluster's
  * session directory. Thread-safe.
  */
 public final class Endpoints {
-    private static final Replicas NO_REPLICAS = new Replicas() {
-        @Override
-        public boolean hasReplica(String session) {
-            return false;
-        }
-
-        @Override
-        public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry, boolean copy) {}
-    };
 
     private final Map<String, Endpoint> byId = new ConcurrentHashMap<>();
     // The endpoints of each event loop. Only that loop accesses its set, so visiting all endpoints takes one task per
@@ -36,18 +25,11 @@ public final class Endpoints {
     private final Map<EventLoop, Set<Endpoint>> byLoop = new ConcurrentHashMap<>();
     private final Set<String> expected = ConcurrentHashMap.newKeySet(2);
     private final AtomicLong modificationCount = new AtomicLong();
-    private volatile Replicas replicas = NO_REPLICAS;
-    private volatile FederationGateway remoteDomains = FederationGateway.NONE;
-    private volatile ToIntFunction<String> lastCommitted = session -> 0;
-    private volatile BiConsumer<EventLoop, Runnable> logOrder = EventLoop::execute;
-    private volatile Consumer<Endpoint> removed = endpoint -> {};
+    private final Consumer<Endpoint> removed;
 
-    /**
-     * Sets the listener that is called for each removed endpoint, on that endpoint's event loop. Must be called before
-     * any endpoint is added.
-     */
-    public void onRemoved(Consumer<Endpoint> listener) {
-        removed = listener;
+    /** @param removed is called for each removed endpoint, on that endpoint's event loop */
+    public Endpoints(Consumer<Endpoint> removed) {
+        this.removed = removed;
     }
 
     /** Registers an endpoint. Must be called before its ID appears in the directory. */
@@ -84,76 +66,9 @@ public final class Endpoints {
         }
     }
 
-    /** Sets the queue through which stanzas from the replicated log reach the event loops of their recipients. */
-    public void logOrder(BiConsumer<EventLoop, Runnable> queue) {
-        logOrder = queue;
-    }
-
-    /**
-     * Runs {@code task} on the endpoint's event loop, after the stanzas from earlier entries of the replicated log have
-     * been delivered to the endpoint. Must be called on the thread that applies the log.
-     */
-    public void inLogOrder(Endpoint endpoint, Runnable task) {
-        logOrder.accept(endpoint.loop(), task);
-    }
-
-    /**
-     * Sets the function that {@link #lastCommitted} uses to look up the sequence number of a session's last committed
-     * room message.
-     */
-    public void trackCommits(ToIntFunction<String> source) {
-        lastCommitted = source;
-    }
-
-    /**
-     * Returns the sequence number of the session's last room message in the log, or 0 if none is known. Runs on the thread that
-     * applies the log.
-     */
-    public int lastCommitted(String session) {
-        return lastCommitted.applyAsInt(session);
-    }
-
-    /** The replicas that this node holds as the standby for sessions of other nodes. */
-    public interface Replicas {
-        boolean hasReplica(String session);
-
-        /**
-         * Adds a stanza from the replicated log to this node's replica of a session. The node that hosts the session
-         * delivers the same stanza to the client, unless that node has failed.
-         *
-         * @param copy whether other sessions also receive the stanza
-         */
-        void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry, boolean copy);
-
-        /**
-         * Adds a room stanza from the replicated log to this node's replica of a session. The stanza is marked as a
-         * copy, because the room's other occupants also receive it.
-         */
-        default void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry) {
-            appendFromLog(session, stanza, logIndex, indexInEntry, true);
-        }
-    }
-
-    public void replicas(Replicas listener) {
-        replicas = listener;
-    }
-
-    public Replicas replicas() {
-        return replicas;
-    }
-
-    /**
-     * Sets the gateway through which stanzas reach other XMPP servers. The gateway's event loop is added to
-     * {@link #loops}, because it sends stanzas to other cluster nodes just as the endpoints' loops do.
-     */
-    public void remoteDomains(FederationGateway federation, EventLoop loop) {
+    /** Adds to {@link #loops} an event loop that has no endpoints but sends stanzas to other nodes, as federation's does. */
+    public void addLoop(EventLoop loop) {
         byLoop.computeIfAbsent(loop, first -> new HashSet<>());
-        remoteDomains = federation;
-    }
-
-    /** Returns the interface through which stanzas are sent to other XMPP servers. */
-    public FederationGateway remoteDomains() {
-        return remoteDomains;
     }
 
     /** Marks or unmarks a session as migrating to this node. Stanzas for it are buffered until it is registered. */
@@ -183,7 +98,7 @@ public final class Endpoints {
 
     /**
      * Increments {@link #modificationCount}, so that callers discard the endpoint lookups that they have cached. Called
-     * when an endpoint is added or removed, and when a {@linkplain Replicas replica} is added.
+     * when an endpoint is added or removed, and when a {@linkplain SessionReplicas replica} is added.
      */
     public void invalidateLookups() {
         modificationCount.incrementAndGet();

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.endpoint;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.endpoint.order.LogAndDirectDeliveryBarrier;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
@@ -39,5 +39,5 @@ public interface StanzaRouter {
      * Returns the operations that keep a sender's stanzas in order when archived messages are delivered through the
      * replicated log and other stanzas directly.
      */
-    LogAndDirectDeliveryBarrier paths();
+    DeliveryPaths paths();
 }

@@ -11,6 +11,7 @@ import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.Store;
 import org.trestle.xmpp.component.ComponentNames;
+import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.jid.FullJid;
@@ -37,6 +38,7 @@ public record FeatureServices(
         CallBridges callBridges,
         LocalDomains domains,
         Endpoints endpoints,
+        DeliveryServices delivery,
         SessionLimits limits,
         ExtDiscoServiceProvider services,
         Timers timers,

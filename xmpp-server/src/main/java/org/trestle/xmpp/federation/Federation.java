@@ -33,6 +33,7 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.federation.connect.ConnectionStepResult;
 import org.trestle.xmpp.federation.connect.EstablishedStream;
 import org.trestle.xmpp.federation.connect.OutboundConnector;
@@ -69,6 +70,7 @@ public final class Federation implements FederationAdminOperations {
      * @param isFederated whether a local domain is available to other servers
      * @param isAccountDomain whether a local domain hosts accounts
      * @param accepting whether the node accepts connections, which it does not while it is draining
+     * @param connect makes the router send the stanzas for other servers to a gateway
      */
     public record Host(
             Cluster cluster,
@@ -78,6 +80,7 @@ public final class Federation implements FederationAdminOperations {
             Predicate<String> isFederated,
             Predicate<String> isAccountDomain,
             BooleanSupplier accepting,
+            Consumer<FederationGateway> connect,
             MeterRegistry registry) {}
 
     private final Host host;
@@ -133,7 +136,8 @@ public final class Federation implements FederationAdminOperations {
 
     /** Connects federation to the router and starts to follow the settings. */
     public void start() {
-        host.endpoints().remoteDomains(links, services.loop());
+        host.endpoints().addLoop(services.loop());
+        host.connect().accept(links);
         services.counts().serve();
         meters.add(Gauge.builder("federation.streams", () -> streams).register(host.registry()));
         subscriptions.add(store.watch(this::reloadPolicy));

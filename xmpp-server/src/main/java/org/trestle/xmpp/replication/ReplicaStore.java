@@ -16,6 +16,8 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.SessionReplicas;
+import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
@@ -30,7 +32,7 @@ import org.trestle.xmpp.stanza.StanzaCodec;
  * Holds the replicas of other nodes' sessions. When a session moves, it hands the state to the session's new node, from
  * the replica or from the local session. Thread-safe.
  */
-final class ReplicaStore implements Endpoints.Replicas {
+final class ReplicaStore implements SessionReplicas {
     static final int DELETE = 0;
     static final int SNAPSHOT = 1;
 
@@ -48,6 +50,7 @@ final class ReplicaStore implements Endpoints.Replicas {
     private final Cluster cluster;
     private final ClusterSessionDirectory directory;
     private final Endpoints endpoints;
+    private final LogDeliveryQueue fromLog;
     private final FailoverRouting router;
     private final Timers timers;
     private final StreamManagementLimits limits;
@@ -74,6 +77,7 @@ final class ReplicaStore implements Endpoints.Replicas {
     ReplicaStore(
             Cluster cluster,
             Endpoints endpoints,
+            LogDeliveryQueue fromLog,
             FailoverRouting router,
             Timers timers,
             StreamManagementLimits limits,
@@ -82,6 +86,7 @@ final class ReplicaStore implements Endpoints.Replicas {
         this.cluster = cluster;
         this.directory = cluster.directory();
         this.endpoints = endpoints;
+        this.fromLog = fromLog;
         this.router = router;
         this.timers = timers;
         this.limits = limits;
@@ -241,13 +246,13 @@ final class ReplicaStore implements Endpoints.Replicas {
         }
         String moveId = moveId(session);
         NodeId source = sources.get(session);
-        int committed = endpoints.lastCommitted(session);
+        int committed = router.lastCommitted(session);
         // If the session was running on this node, hand over the state of the local session object. This also applies
         // to a session that awaits takeover because this node was fenced, provided that this node has recovered and
         // still has the object.
         if (endpoints.get(session) instanceof ClientSession local
                 && (!before.waiting() || cluster.self().equals(source))) {
-            endpoints.inLogOrder(local, () -> local.lifecycle().whenRestored(() -> handOver(moveId, local, committed)));
+            fromLog.now(local.loop(), () -> local.lifecycle().whenRestored(() -> handOver(moveId, local, committed)));
         } else if (before.waiting() && source != null) {
             SessionReplica replica = replicas.get(session);
             if (replica != null) {

@@ -27,6 +27,8 @@ import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.NodeReplicationStatus;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
+import org.trestle.xmpp.endpoint.SessionReplicas;
+import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
@@ -79,6 +81,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     public SessionReplicator(
             Cluster cluster,
             Endpoints endpoints,
+            LogDeliveryQueue fromLog,
             FailoverRouting router,
             Timers timers,
             StreamManagementLimits limits,
@@ -88,10 +91,10 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         this.endpoints = endpoints;
         this.router = router;
         this.timers = timers;
-        this.store = new ReplicaStore(cluster, endpoints, router, timers, limits, memory.replicas(), priorities);
+        this.store =
+                new ReplicaStore(cluster, endpoints, fromLog, router, timers, limits, memory.replicas(), priorities);
         this.barrier = new ReplicationBarrier(
                 onComplete -> onAllLoops(ReplicationBatcher::whenAllPeersAcknowledge, onComplete));
-        endpoints.replicas(store);
         store.scheduleCleanup();
         subscriptions = List.of(cluster.standbys().onStandbyChange(this::onStandbyChanged), store::close);
 
@@ -107,6 +110,10 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
             boolean isHosted = endpoints.get(text(session)) instanceof ClientSession here && here.isResumable();
             return CompletableFuture.completedFuture(new byte[] {(byte) (isHosted ? 1 : 0)});
         });
+    }
+
+    public SessionReplicas replicas() {
+        return store;
     }
 
     private static String text(byte[] bytes) {

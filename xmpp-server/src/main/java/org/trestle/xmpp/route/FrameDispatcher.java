@@ -80,7 +80,7 @@ final class FrameDispatcher {
             return;
         }
         if (FrameType.of(bytes) == FrameType.FEDERATION) {
-            dependencies.endpoints().remoteDomains().receive(node, bytes, senderLost);
+            dependencies.delivery().remoteDomains().receive(node, bytes, senderLost);
             return;
         }
         Frame frame;

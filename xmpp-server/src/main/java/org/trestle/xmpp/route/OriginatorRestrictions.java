@@ -2,7 +2,7 @@ package org.trestle.xmpp.route;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
@@ -27,14 +27,14 @@ final class OriginatorRestrictions {
 
     private final DomainClassifier domains;
     private final JidPriorityClassifier priorities;
-    private final Endpoints endpoints;
+    private final DeliveryServices delivery;
     private final RouteHooks hooks;
 
     OriginatorRestrictions(
-            DomainClassifier domains, JidPriorityClassifier priorities, Endpoints endpoints, RouteHooks hooks) {
+            DomainClassifier domains, JidPriorityClassifier priorities, DeliveryServices delivery, RouteHooks hooks) {
         this.domains = domains;
         this.priorities = priorities;
-        this.endpoints = endpoints;
+        this.delivery = delivery;
         this.hooks = hooks;
     }
 
@@ -51,7 +51,7 @@ final class OriginatorRestrictions {
     private boolean mayReach(Jid originator, Jid recipient) {
         DomainKind from = domains.of(originator.domain());
         boolean toRemote = domains.of(recipient.domain()) == DomainKind.ANOTHER_SERVER;
-        FederationGateway federation = endpoints.remoteDomains();
+        FederationGateway federation = delivery.remoteDomains();
         if (from == DomainKind.ANOTHER_SERVER) {
             return toRemote || federation.allows(recipient.domain(), originator.domain());
         }

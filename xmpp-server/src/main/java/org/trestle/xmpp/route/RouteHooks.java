@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -83,6 +84,7 @@ public final class RouteHooks {
     private @Nullable Stamper stamp;
     private @Nullable CarbonBuilder carbons;
     private @Nullable MessageArchiver archiver;
+    private @Nullable ToIntFunction<String> lastRoomMessage;
     private Consumer<ClientSession> beforeLogDelivery = session -> {};
     private volatile @Nullable CommittedMessageRouter logRouter;
 
@@ -121,6 +123,17 @@ public final class RouteHooks {
     public void carbons(CarbonBuilder hook) {
         requireUnset(carbons);
         carbons = hook;
+    }
+
+    /** Sets the lookup of the sequence number of a session's last room message in the log, which returns 0 for none. */
+    public void lastRoomMessage(ToIntFunction<String> hook) {
+        requireUnset(lastRoomMessage);
+        lastRoomMessage = hook;
+    }
+
+    int lastRoomMessageOf(String session) {
+        ToIntFunction<String> hook = lastRoomMessage;
+        return hook == null ? 0 : hook.applyAsInt(session);
     }
 
     public void archiver(MessageArchiver hook) {

@@ -13,7 +13,7 @@ import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.OriginatorSource;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
-import org.trestle.xmpp.endpoint.order.LogAndDirectDeliveryBarrier;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.FullJid;
@@ -73,7 +73,7 @@ public final class Router implements StanzaRouter {
     private final ReturnedStanzaHandler returnedStanzas;
     private final FailoverRouter failover;
     private final CommittedMessageDispatcher logDispatcher;
-    private final LogAndDirectDeliveryBarrier paths;
+    private final DeliveryPaths paths;
     private final ListenerRegistration subscription;
     private final ListenerRegistration bufferSubscription;
 
@@ -96,8 +96,8 @@ public final class Router implements StanzaRouter {
         this.hooks = hooks;
         this.services = services;
         domainClassifier = new DomainClassifier(domains, directory, isComponent, services.domains()::serves);
-        restrictions = new OriginatorRestrictions(
-                domainClassifier, dependencies.priorities(), dependencies.endpoints(), hooks);
+        restrictions =
+                new OriginatorRestrictions(domainClassifier, dependencies.priorities(), dependencies.delivery(), hooks);
         meters = new RouteMeters(dependencies.registry());
         bounces = new StanzaBouncer(reply -> dispatch(new Envelope(reply, null, 0), null), meters);
         link = new RoutingFrameSender(dependencies.cluster().bus(), domains, meters);
@@ -134,21 +134,21 @@ public final class Router implements StanzaRouter {
         components = new ComponentRouter(dependencies, link, delivery, bounces, meters, this::handleUnknownOutcome);
         returnedStanzas = new ReturnedStanzaHandler(
                 directory, domains, delivery, undelivered, bounces, meters, this::dispatch, components::isOwn);
-        failover = new FailoverRouter(failoverBuffer, presenceTracker, link, undelivered, this::dispatch, meters);
+        failover = new FailoverRouter(
+                failoverBuffer, presenceTracker, link, undelivered, this::dispatch, meters, hooks::lastRoomMessageOf);
         logDispatcher = new CommittedMessageDispatcher(
                 dependencies, link, bounces, failover, meters, hooks.beforeLogDelivery());
         hooks.logRouter(new CommittedMessageRouter(directory, hooks, logDispatcher));
-        paths = new ClusterDeliveryOrderBarrier(dependencies.cluster(), hooks);
+        paths = new ClusterDeliveryPaths(dependencies.cluster(), hooks);
         subscription = directory.listen(presenceTracker);
         bufferSubscription = directory.listen(failoverBuffer);
-        dependencies.endpoints().onRemoved(presenceTracker::onEndpointRemoved);
         bus = dependencies.cluster().bus();
         bus.onReturned(this::handleReturned);
     }
 
     private void handleReturned(NodeBus.ReturnedFrame returned) {
         if (FrameType.of(returned.frame()) == FrameType.FEDERATION) {
-            dependencies.endpoints().remoteDomains().returned(returned.frame());
+            dependencies.delivery().remoteDomains().returned(returned.frame());
         } else {
             returnedStanzas.returned(returned);
         }
@@ -180,12 +180,17 @@ public final class Router implements StanzaRouter {
                 .start(bus);
     }
 
+    /** Forgets what the router knows about a removed endpoint. Runs on that endpoint's event loop. */
+    public void onEndpointRemoved(Endpoint endpoint) {
+        presenceTracker.onEndpointRemoved(endpoint);
+    }
+
     public ComponentDelivery componentDelivery() {
         return components;
     }
 
     @Override
-    public LogAndDirectDeliveryBarrier paths() {
+    public DeliveryPaths paths() {
         return paths;
     }
 
@@ -293,7 +298,7 @@ public final class Router implements StanzaRouter {
             }
             case ANOTHER_SERVER -> {
                 StanzaError refusal =
-                        dependencies.endpoints().remoteDomains().send(envelope.stanza(), envelope.source(), envelope);
+                        dependencies.delivery().remoteDomains().send(envelope.stanza(), envelope.source(), envelope);
                 if (refusal != null) {
                     bounces.bounce(envelope.asSent(), refusal);
                 }

@@ -20,15 +20,20 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.store.Store;
 import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.component.Components;
+import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.endpoint.PendingUnbinds;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.endpoint.SessionMeters;
+import org.trestle.xmpp.endpoint.SessionReplicas;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
-import org.trestle.xmpp.endpoint.order.LogAndDirectDeliveryBarrier;
+import org.trestle.xmpp.endpoint.batch.CommitBatcher;
+import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureDispatcher;
@@ -119,7 +124,7 @@ final class RoutingAndSessionWiring {
     private final Cluster cluster;
     private final ClusterSessionDirectory directory;
     private final LocalDomains domains;
-    private final Endpoints endpoints = new Endpoints();
+    private final Endpoints endpoints = new Endpoints(this::onEndpointRemoved);
     private final PendingUnbinds unbinds;
     private final FeatureDispatcher features;
     private final ExpiredGuestAccountCleaner guests;
@@ -135,6 +140,8 @@ final class RoutingAndSessionWiring {
     private final ComponentIqRequester requests;
     private final Supplier<List<String>> connected;
     private final ListenerRegistration serving;
+    private final DeferredReplicas replicas = new DeferredReplicas();
+    private volatile FederationGateway federation = FederationGateway.NONE;
     private volatile boolean open = true;
     private volatile Timers.@Nullable Timer tickTimer;
 
@@ -153,6 +160,11 @@ final class RoutingAndSessionWiring {
         unbinds = new PendingUnbinds(cluster::serving);
         ComponentNames names = new ComponentNames(dependencies.callBridges(), domains);
         connected = () -> names.connected(cluster.directory());
+        DeliveryServices delivery = new DeliveryServices(
+                new CommitBatcher(timers, cluster.tables()::batch),
+                new LogDeliveryQueue(timers),
+                replicas,
+                () -> federation);
         FeatureServices services = new FeatureServices(
                 cluster,
                 dependencies.store(),
@@ -160,6 +172,7 @@ final class RoutingAndSessionWiring {
                 dependencies.callBridges(),
                 domains,
                 endpoints,
+                delivery,
                 dependencies.limits(),
                 dependencies.services(),
                 timers,
@@ -179,6 +192,7 @@ final class RoutingAndSessionWiring {
                         cluster,
                         domains,
                         endpoints,
+                        delivery,
                         dependencies.limits(),
                         priorities,
                         memory,
@@ -190,11 +204,13 @@ final class RoutingAndSessionWiring {
         SessionReplicator replicator = new SessionReplicator(
                 cluster,
                 endpoints,
+                delivery.fromLog(),
                 router.failover(),
                 timers,
                 dependencies.limits().management(),
                 memory,
                 priorities);
+        replicas.store = replicator.replicas();
         router.receiveFrames(replicator::receive);
         requests = new ComponentIqRequester(router, timers);
         features.iqResponses(ComponentIqRequester.PREFIX, requests::onResponse);
@@ -237,6 +253,29 @@ final class RoutingAndSessionWiring {
         tick();
     }
 
+    private void onEndpointRemoved(Endpoint endpoint) {
+        router.onEndpointRemoved(endpoint);
+    }
+
+    /** Gives the features access to the replicas, whose store is created after they have begun to follow the log. */
+    private static final class DeferredReplicas implements SessionReplicas {
+        private volatile @Nullable SessionReplicas store;
+
+        @Override
+        public boolean hasReplica(String session) {
+            SessionReplicas known = store;
+            return known != null && known.hasReplica(session);
+        }
+
+        @Override
+        public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry, boolean copy) {
+            SessionReplicas known = store;
+            if (known != null) {
+                known.appendFromLog(session, stanza, logIndex, indexInEntry, copy);
+            }
+        }
+    }
+
     /** Gives the features access to the router, which is created after they are installed. */
     private final class DeferredRouter implements StanzaRouter {
         @Override
@@ -255,7 +294,7 @@ final class RoutingAndSessionWiring {
         }
 
         @Override
-        public LogAndDirectDeliveryBarrier paths() {
+        public DeliveryPaths paths() {
             return router.paths();
         }
     }
@@ -308,6 +347,7 @@ final class RoutingAndSessionWiring {
                 domain -> domains.test(domain) ? !features.isReserved(domain) : router.isFederatedService(domain),
                 domains,
                 drainer::acceptsComponents,
+                gateway -> federation = gateway,
                 registry);
     }
 

@@ -19,6 +19,12 @@ public interface FailoverRouting {
      */
     void releaseBuffered(Binding session);
 
+    /**
+     * Returns the sequence number of the session's last room message in the log, or 0 if none is known. Runs on the
+     * thread that applies the log.
+     */
+    int lastCommitted(String session);
+
     /** Returns the senders whose available presence the session has received. */
     Set<PresenceSender> presenceSenders(ClientSession session);
 

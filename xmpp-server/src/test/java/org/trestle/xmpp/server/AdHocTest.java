@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
-import org.trestle.xmpp.endpoint.order.LogAndDirectDeliveryBarrier;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.feature.AdHocCommand;
 import org.trestle.xmpp.feature.AdHocStep;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
@@ -63,7 +63,8 @@ final class AdHocTest {
                 node.accounts,
                 node.callBridges,
                 new LocalDomains(node.tables, () -> List.of(TestCluster.DOMAIN)),
-                new Endpoints(),
+                new Endpoints(removed -> {}),
+                null,
                 SessionLimits.DEFAULT,
                 ExtDiscoServiceProvider.NONE,
                 cluster.timers,
@@ -90,7 +91,7 @@ final class AdHocTest {
                     }
 
                     @Override
-                    public LogAndDirectDeliveryBarrier paths() {
+                    public DeliveryPaths paths() {
                         throw new AssertionError("ad-hoc commands send no archived messages");
                     }
                 },

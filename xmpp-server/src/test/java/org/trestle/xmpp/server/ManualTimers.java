@@ -5,6 +5,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.ScheduledExecutorService;
+import org.trestle.cluster.time.SystemTimers;
 import org.trestle.cluster.time.Timers;
 
 /** A clock that advances only when the test advances it. */
@@ -33,6 +35,28 @@ final class ManualTimers implements Timers {
         return () -> {
             synchronized (tasks) {
                 tasks.remove(task);
+            }
+        };
+    }
+
+    /** The short delays that an event loop uses for batching pass in real time, so that tests need not advance them. */
+    @Override
+    public Timers on(ScheduledExecutorService loop) {
+        Timers real = new SystemTimers(loop);
+        return new Timers() {
+            @Override
+            public long nanos() {
+                return ManualTimers.this.nanos();
+            }
+
+            @Override
+            public Instant now() {
+                return ManualTimers.this.now();
+            }
+
+            @Override
+            public Timer after(Duration delay, Runnable task) {
+                return real.after(delay, task);
             }
         };
     }

@@ -16,7 +16,7 @@ import org.trestle.xmpp.stanza.Stanza;
 
 /**
  * Keeps the stanzas of one sender in order (RFC 6120 10.1), although archived messages are delivered through the
- * replicated log and other stanzas directly; see {@link LogAndDirectDeliveryBarrier}. A stanza waits while an earlier one for the
+ * replicated log and other stanzas directly; see {@link DeliveryPaths}. A stanza waits while an earlier one for the
  * same recipient is in flight on the other path, and all later stanzas then wait behind it. Consecutive stanzas on one
  * path never wait for each other.
  *
@@ -36,7 +36,7 @@ public final class SenderStanzaSequencer {
 
     /** The endpoint whose stanzas are ordered. As an executor, it runs tasks on its event loop. */
     public interface Sender extends Executor {
-        LogAndDirectDeliveryBarrier paths();
+        DeliveryPaths paths();
 
         boolean usesLog(Message message);
 

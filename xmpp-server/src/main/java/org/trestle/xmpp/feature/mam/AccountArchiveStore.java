@@ -1,6 +1,5 @@
 package org.trestle.xmpp.feature.mam;
 
-import io.netty.channel.EventLoop;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +21,7 @@ import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.archive.ArchivePayload;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.batch.CommitBatcher;
 import org.trestle.xmpp.feature.ArchivedOfflineMessageSink;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.MessageStorageHooks;
@@ -44,7 +44,6 @@ final class AccountArchiveStore implements AutoCloseable {
     private final BackgroundTaskHealth cleanup;
     private final EndedSenderCleaner endedSenders;
     private final long submitter = new SecureRandom().nextLong();
-    private final Map<EventLoop, ArchiveBatcher> batchers = new ConcurrentHashMap<>();
 
     /**
      * The commits in flight that store an offline copy of an already archived message, keyed by the log index of that
@@ -109,8 +108,13 @@ final class AccountArchiveStore implements AutoCloseable {
         }
         Change built = change.build();
         Runnable afterCommit = release;
-        return batchers.computeIfAbsent(sender.loop(), loop -> new ArchiveBatcher(loop, tables::batch))
-                .add(() -> commit(built, sender, afterCommit), onFailure);
+        return services.delivery()
+                .commits()
+                .add(sender.loop(), CommitBatcher.Kind.ARCHIVED, () -> commit(built, sender, afterCommit))
+                .exceptionally(failure -> {
+                    onFailure.accept(failure);
+                    return null;
+                });
     }
 
     private boolean hasSessionFor(Message message, BareJid account) {
@@ -156,7 +160,7 @@ final class AccountArchiveStore implements AutoCloseable {
         return entries.isEmpty() ? write : write.append(entries, payload);
     }
 
-    private CompletionStage<?> commit(Change change, Endpoint sender, @Nullable Runnable afterCommit) {
+    private CompletionStage<Void> commit(Change change, Endpoint sender, @Nullable Runnable afterCommit) {
         CompletionStage<Tables.Outcome> written;
         try {
             written = sender.commit(tables, change);

@@ -9,6 +9,7 @@ import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.budget.RequestCost;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.feature.DiscoInfo;
@@ -19,7 +20,6 @@ import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.muc.commit.JoinScheduler;
 import org.trestle.xmpp.feature.muc.commit.RoomBacklogLimiter;
 import org.trestle.xmpp.feature.muc.commit.RoomCommitter;
-import org.trestle.xmpp.feature.muc.delivery.RoomBatcher;
 import org.trestle.xmpp.feature.muc.delivery.RoomBroadcaster;
 import org.trestle.xmpp.feature.muc.maintenance.RoomArchiveCleaner;
 import org.trestle.xmpp.feature.muc.maintenance.RoomCleanup;
@@ -87,18 +87,13 @@ public final class MucFeature implements Feature {
         RoomLog log = new RaftRoomLog(cluster.tables(), store);
         QuotaCheckingRoomWriter writer = new QuotaCheckingRoomWriter(log, quota);
         RoomCleanup cleanup = new RoomCleanup(featureServices, store, ledger, writer);
-        RoomBatcher deliveries = new RoomBatcher(timers::nanos, Runnable::run);
+        DeliveryServices delivery = featureServices.delivery();
         RoomBroadcaster broadcaster =
-                new RoomBroadcaster(store, context.services().endpoints(), context.route(), deliveries);
+                new RoomBroadcaster(store, context.services().endpoints(), context.route(), delivery);
         RoomCommitter committer = new RoomCommitter(
-                log,
-                router,
-                new RoomBatcher(timers::nanos, log::batch),
-                writer,
-                new RoomBacklogLimiter(featureServices.registry()));
+                log, router, delivery.commits(), writer, new RoomBacklogLimiter(featureServices.registry()));
         ReservedNicknames names = new ReservedNicknames(cluster.tables());
-        RemoteOccupantLimiter remoteOccupants =
-                new RemoteOccupantLimiter(store, featureServices.endpoints()::remoteDomains);
+        RemoteOccupantLimiter remoteOccupants = new RemoteOccupantLimiter(store, delivery.federation());
         RoomPresenceHandler presenceHandler = new RoomPresenceHandler(store, names, remoteOccupants);
         List<RoomExtension> extensions = new CopyOnWriteArrayList<>();
         rooms = new Rooms(
@@ -108,7 +103,7 @@ public final class MucFeature implements Feature {
                 extensions,
                 timers,
                 new BackgroundTaskHealth("room-destruction", featureServices.registry()));
-        JoinScheduler joins = new JoinScheduler(store, deliveries, timers, featureServices.registry());
+        JoinScheduler joins = new JoinScheduler(store, delivery.fromLog(), timers, featureServices.registry());
         RoomStanzaDispatcher requests =
                 new RoomStanzaDispatcher(store, extensions, committer, joins, presenceHandler, names, router, timers);
         context.serve(
@@ -133,13 +128,13 @@ public final class MucFeature implements Feature {
                         .map(domain -> new DiscoInfo.Item(domain, null, "Rooms"))
                         .toList());
 
-        context.services().endpoints().trackCommits(session -> lastNumber(store, session));
+        context.route().lastRoomMessage(session -> lastNumber(store, session));
         context.whileSessionsRemain(log.follow(
                 (live, events) -> {
                     broadcaster.broadcast(live, events);
                     cleanup.onEvents(live, events);
                 },
-                broadcaster::settled));
+                delivery.fromLog()::settled));
         context.untilClosed(new RoomArchiveCleaner(featureServices, store).start());
         remoteOccupants.start();
         context.untilClosed(ledger.follow());

@@ -170,7 +170,7 @@ public final class OfflineFeature implements Feature {
         FeatureServices services = context.services();
         Jid from = message.from();
         Jid to = message.to();
-        if (from != null && to != null && services.endpoints().remoteDomains().isRemote(from.domain())) {
+        if (from != null && to != null && services.delivery().remoteDomains().isRemote(from.domain())) {
             return !(to.bare() instanceof BareJid account
                     && context.presence().get().isSubscriber(account, from));
         }

@@ -7,7 +7,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.task.ClusterTask;
 import org.trestle.cluster.time.Timers;
-import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.BareJid;
@@ -27,11 +27,11 @@ final class DeletedRosterHandler {
     private final LocalDomains domains;
     private final RosterStore rosters;
     private final StanzaRouter router;
-    private final Endpoints endpoints;
+    private final DeliveryServices delivery;
 
     DeletedRosterHandler(FeatureServices services, StanzaRouter router, RosterStore rosters) {
         this.router = router;
-        this.endpoints = services.endpoints();
+        this.delivery = services.delivery();
         this.cluster = services.cluster();
         this.timers = services.timers();
         this.domains = services.domains();
@@ -65,7 +65,7 @@ final class DeletedRosterHandler {
         for (Contact contact : last.contacts()) {
             if (contact.state() != SubscriptionState.NONE
                     && current.contact(contact.jid()).state() == SubscriptionState.NONE
-                    && endpoints.remoteDomains().isRemote(contact.jid().domain())) {
+                    && delivery.remoteDomains().isRemote(contact.jid().domain())) {
                 router.route(Presence.of(Presence.Type.UNSUBSCRIBE, account, contact.jid()), null);
                 router.route(Presence.of(Presence.Type.UNSUBSCRIBED, account, contact.jid()), null);
             }

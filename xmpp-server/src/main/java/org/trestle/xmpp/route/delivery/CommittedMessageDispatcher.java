@@ -6,6 +6,7 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -29,13 +30,14 @@ import org.trestle.xmpp.stanza.Message;
 public final class CommittedMessageDispatcher implements AutoCloseable {
     private final Cluster cluster;
     private final Endpoints endpoints;
+    private final DeliveryServices delivery;
     private final Timers timers;
     private final RoutingFrameSender link;
     private final StanzaBouncer bounces;
     private final FailoverRouting failover;
     private final RouteMeters meters;
     private final Consumer<ClientSession> beforeDelivery;
-    private final ArchivedMessageResendBuffer unapplied;
+    private final ArchivedMessageResendBuffer resendBuffer;
 
     /**
      * Creates the dispatcher.
@@ -52,20 +54,21 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
             Consumer<ClientSession> beforeDelivery) {
         this.cluster = dependencies.cluster();
         this.endpoints = dependencies.endpoints();
+        this.delivery = dependencies.delivery();
         this.timers = dependencies.timers();
         this.link = link;
         this.bounces = bounces;
         this.failover = failover;
         this.meters = meters;
         this.beforeDelivery = beforeDelivery;
-        this.unapplied = new ArchivedMessageResendBuffer(cluster, timers, failover);
+        this.resendBuffer = new ArchivedMessageResendBuffer(cluster, timers, failover);
     }
 
     /** Returns whether the session is on this node, or this node is its standby. */
     public boolean isServedHere(Binding session) {
         return session.node().equals(cluster.self())
                 || endpoints.get(session.session()) != null
-                || endpoints.replicas().hasReplica(session.session());
+                || delivery.replicas().hasReplica(session.session());
     }
 
     /**
@@ -76,8 +79,8 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
     public void deliver(Binding to, Message message, long index, Priority sender, boolean copy) {
         if (endpoints.get(to.session()) instanceof ClientSession session) {
             enqueue(session, message, index, sender, copy);
-        } else if (endpoints.replicas().hasReplica(to.session())) {
-            endpoints.replicas().appendFromLog(to.session(), message, index, 0, copy);
+        } else if (delivery.replicas().hasReplica(to.session())) {
+            delivery.replicas().appendFromLog(to.session(), message, index, 0, copy);
         } else if (!to.waiting() && to.node().equals(cluster.self()) && cluster.serving()) {
             // The directory still lists the session on this node, but it has ended, so reroute the message. A node that
             // is not serving must not do this, because it may be replaying old log entries.
@@ -91,7 +94,7 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
      */
     public void retainUntilApplied(Binding to, Message message, long index) {
         if (to.waiting() || !to.node().equals(cluster.self())) {
-            unapplied.add(to, message, index);
+            resendBuffer.add(to, message, index);
         }
     }
 
@@ -101,7 +104,7 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
             return;
         }
         StanzaSource source = sourceOf(message, sender);
-        endpoints.inLogOrder(session, session.congestion().queued().fromLog(() -> {
+        delivery.fromLog().now(session.loop(), session.congestion().queued().fromLog(() -> {
             session.congestion().unreserve(message);
             write(session, message, index, source, sender, copy);
         }));
@@ -151,6 +154,6 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
 
     @Override
     public void close() {
-        unapplied.close();
+        resendBuffer.close();
     }
 }

@@ -2,6 +2,7 @@ package org.trestle.xmpp.route.delivery;
 
 import java.time.Instant;
 import java.util.Set;
+import java.util.function.ToIntFunction;
 import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
@@ -23,6 +24,7 @@ public final class FailoverRouter implements FailoverRouting {
     private final UndeliveredStanzaPolicy undelivered;
     private final StanzaDispatcher.Rerouter rerouter;
     private final RouteMeters meters;
+    private final ToIntFunction<String> lastCommitted;
 
     public FailoverRouter(
             FailoverBuffer failoverBuffer,
@@ -30,13 +32,20 @@ public final class FailoverRouter implements FailoverRouting {
             RoutingFrameSender link,
             UndeliveredStanzaPolicy undelivered,
             StanzaDispatcher.Rerouter rerouter,
-            RouteMeters meters) {
+            RouteMeters meters,
+            ToIntFunction<String> lastCommitted) {
         this.failoverBuffer = failoverBuffer;
         this.presenceTracker = presenceTracker;
         this.link = link;
         this.undelivered = undelivered;
         this.rerouter = rerouter;
         this.meters = meters;
+        this.lastCommitted = lastCommitted;
+    }
+
+    @Override
+    public int lastCommitted(String session) {
+        return lastCommitted.applyAsInt(session);
     }
 
     @Override

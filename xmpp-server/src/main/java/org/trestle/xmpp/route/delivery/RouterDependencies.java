@@ -3,6 +3,7 @@ package org.trestle.xmpp.route.delivery;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
@@ -14,6 +15,7 @@ public record RouterDependencies(
         Cluster cluster,
         LocalDomains domains,
         Endpoints endpoints,
+        DeliveryServices delivery,
         SessionLimits limits,
         JidPriorityClassifier priorities,
         SessionMemoryBudgets memory,

@@ -3,12 +3,10 @@ package org.trestle.xmpp.feature.muc.commit;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoint;
-import org.trestle.xmpp.feature.muc.delivery.RoomBatcher;
+import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
@@ -43,7 +41,7 @@ public final class JoinScheduler {
     private static final Duration MAX_DURATION = Duration.ofSeconds(30);
 
     private final RoomStore store;
-    private final RoomBatcher deliveries;
+    private final LogDeliveryQueue deliveries;
     private final Timers timers;
     private final ConcurrentJoinLimiter admission;
 
@@ -52,7 +50,7 @@ public final class JoinScheduler {
      *
      * @param deliveries the queues that pass the stanzas of rooms to the recipients' event loops
      */
-    public JoinScheduler(RoomStore store, RoomBatcher deliveries, Timers timers, MeterRegistry registry) {
+    public JoinScheduler(RoomStore store, LogDeliveryQueue deliveries, Timers timers, MeterRegistry registry) {
         this.store = store;
         this.deliveries = deliveries;
         this.timers = timers;
@@ -116,9 +114,9 @@ public final class JoinScheduler {
             CompletableFuture<Void> released,
             Runnable now,
             Runnable later) {
-        Future<?> timeout =
-                sender.loop().schedule(() -> released.complete(null), MAX_DURATION.toMillis(), TimeUnit.MILLISECONDS);
-        released.thenRun(() -> timeout.cancel(false));
+        Timers loopTimers = timers.on(sender.loop());
+        Timers.Timer timeout = loopTimers.after(MAX_DURATION, () -> released.complete(null));
+        released.thenRun(timeout::cancel);
         LiveRoom live = store.at(room);
         if (!live.isLarge()) {
             completed.thenRun(() -> released.complete(null));
@@ -127,8 +125,8 @@ public final class JoinScheduler {
         }
         // Keep counting this join against the limit for concurrent joins until its presence broadcast has been written.
         // If the event loop falls behind with writing, further joins then have to wait.
-        completed.thenRun(() -> deliveries.within(sender.loop(), RELEASE_MILLIS, () -> released.complete(null)));
+        completed.thenRun(() -> deliveries.afterQueued(sender.loop(), RELEASE_MILLIS, () -> released.complete(null)));
         int period = live.occupants().size() < HUGE_OCCUPANTS ? LARGE_ROOM_PERIOD_MILLIS : HUGE_PERIOD_MILLIS;
-        sender.loop().schedule(later, period - timers.now().toEpochMilli() % period, TimeUnit.MILLISECONDS);
+        loopTimers.after(Duration.ofMillis(period - timers.now().toEpochMilli() % period), later);
     }
 }

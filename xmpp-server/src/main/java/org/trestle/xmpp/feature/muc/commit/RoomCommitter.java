@@ -13,7 +13,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
-import org.trestle.xmpp.feature.muc.delivery.RoomBatcher;
+import org.trestle.xmpp.endpoint.batch.CommitBatcher;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.store.QuotaCheckingRoomWriter;
 import org.trestle.xmpp.feature.muc.store.RoomLog;
@@ -37,14 +37,6 @@ public final class RoomCommitter {
      */
     private static final int MAX_IN_FLIGHT_MESSAGES = 500;
 
-    /**
-     * The milliseconds between two batches of message commits. A large room uses the longer
-     * {@link #LARGE_ROOM_PERIOD_MILLIS}, because each batch costs one socket write per occupant.
-     */
-    private static final int BATCH_PERIOD_MILLIS = 3;
-
-    private static final int LARGE_ROOM_PERIOD_MILLIS = 20;
-
     /** Computes a change from the current state of the room. Returns null if nothing changes. */
     public interface Decision {
         @Nullable
@@ -55,7 +47,7 @@ public final class RoomCommitter {
 
     private final RoomLog log;
     private final StanzaRouter router;
-    private final RoomBatcher batcher;
+    private final CommitBatcher batcher;
     private final QuotaCheckingRoomWriter writer;
     private final RoomBacklogLimiter backlog;
     private final Map<String, CompletableFuture<Void>> pendingBySender = new ConcurrentHashMap<>();
@@ -64,7 +56,7 @@ public final class RoomCommitter {
     public RoomCommitter(
             RoomLog log,
             StanzaRouter router,
-            RoomBatcher batcher,
+            CommitBatcher batcher,
             QuotaCheckingRoomWriter writer,
             RoomBacklogLimiter backlog) {
         this.writer = writer;
@@ -210,22 +202,13 @@ public final class RoomCommitter {
 
     /** Commits a message in one batch with the other messages that arrive at about the same time. */
     private CompletionStage<Tables.Outcome> commit(Change change, Endpoint sender, boolean largeRoom) {
-        CompletableFuture<Tables.Outcome> written = new CompletableFuture<>();
-        batcher.add(sender.loop(), () -> {
+        return batcher.add(sender.loop(), largeRoom ? CommitBatcher.Kind.LARGE_ROOM : CommitBatcher.Kind.ROOM, () -> {
             try {
-                log.append(change, sender).whenComplete((outcome, failed) -> {
-                    if (failed == null) {
-                        written.complete(outcome);
-                    } else {
-                        written.completeExceptionally(failed);
-                    }
-                });
+                return log.append(change, sender);
             } catch (IllegalArgumentException | UncheckedIOException tooLong) {
-                written.completeExceptionally(tooLong());
+                return CompletableFuture.failedFuture(tooLong());
             }
         });
-        batcher.schedule(sender.loop(), largeRoom ? LARGE_ROOM_PERIOD_MILLIS : BATCH_PERIOD_MILLIS);
-        return written;
     }
 
     /** Commits a groupchat message immediately, unless an earlier request of its sender is still pending. */

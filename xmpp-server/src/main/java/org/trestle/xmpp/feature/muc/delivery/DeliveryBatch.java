@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.Jid;
@@ -16,7 +17,7 @@ import org.trestle.xmpp.stanza.Stanza;
  * before moving on to the next recipient, which keeps each connection's data in the CPU cache. The batch is filled on
  * the thread that applies the log, and then run on the event loop.
  */
-final class DeliveryBatch implements Runnable {
+final class DeliveryBatch implements LogDeliveryQueue.OpenBatch {
     record Recipient(Occupant occupant, Endpoint endpoint) {}
 
     /**
@@ -63,7 +64,8 @@ final class DeliveryBatch implements Runnable {
         return stanza instanceof Message message && message.to() == null ? message.withTo(occupant.jid()) : stanza;
     }
 
-    int size() {
+    @Override
+    public int size() {
         return events.size();
     }
 
@@ -78,7 +80,7 @@ final class DeliveryBatch implements Runnable {
                     recipient.deliverFromLog(stanza, event.position, event.author);
                 }
             }
-            if (events.size() >= RoomBatcher.FULL_BATCH_TASKS) {
+            if (events.size() >= LogDeliveryQueue.FULL_BATCH_EVENTS) {
                 recipient.stream().flush(); // Flush now, so that the next recipient can reuse the buffer memory.
             }
         }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Row;
+import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.feature.muc.delivery.RoomDelivery.StanzaFactory;
@@ -59,11 +60,11 @@ public final class RoomBroadcaster {
     private final Endpoints endpoints;
     private final RoomDelivery delivery;
 
-    public RoomBroadcaster(RoomStore store, Endpoints endpoints, RouteHooks hooks, RoomBatcher batcher) {
+    public RoomBroadcaster(RoomStore store, Endpoints endpoints, RouteHooks hooks, DeliveryServices services) {
         this.store = store;
         this.history = new RoomHistory(store);
         this.endpoints = endpoints;
-        this.delivery = new RoomDelivery(endpoints, hooks, batcher);
+        this.delivery = new RoomDelivery(endpoints, hooks, services);
     }
 
     public void broadcast(LiveRoom live, Row row) {
@@ -71,14 +72,6 @@ public final class RoomBroadcaster {
         if (live.room() == null) {
             store.listeners(each -> each.onDestroyed(live.address()));
         }
-    }
-
-    /**
-     * Passes the queued stanzas to the event loops. Called once after a batch of log entries has been applied, so that
-     * each event loop is woken only once per batch.
-     */
-    public void settled() {
-        delivery.settled();
     }
 
     private void broadcastEvents(LiveRoom live, Row row) {
@@ -154,7 +147,7 @@ public final class RoomBroadcaster {
                 .error(new Message(
                         Message.Type.GROUPCHAT, live.address(), null, empty(groupMessage.id()), null, Payload.EMPTY));
         if (sender != null && error != null) {
-            endpoints.inLogOrder(sender, () -> sender.deliver(error.withTo(sender.address()), null));
+            delivery.sendLocally(sender, error.withTo(sender.address()));
         }
     }
 

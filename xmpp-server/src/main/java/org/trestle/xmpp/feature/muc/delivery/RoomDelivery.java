@@ -3,15 +3,15 @@ package org.trestle.xmpp.feature.muc.delivery;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.FederationGateway;
+import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.feature.muc.delivery.DeliveryBatch.Recipient;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
@@ -37,12 +37,6 @@ final class RoomDelivery {
      * that both are sent in one write per recipient.
      */
     private static final int MIN_BATCHED_RECIPIENTS = 8;
-
-    /**
-     * The interval in milliseconds at which batched stanzas are written to their recipients. It is slightly shorter
-     * than the interval at which a large room commits its messages.
-     */
-    private static final int BATCH_PERIOD_MILLIS = 15;
 
     /**
      * The presence stanzas of a join in a large room wait up to this long before delivery. Such joins arrive in bursts,
@@ -107,17 +101,8 @@ final class RoomDelivery {
 
     private final Endpoints endpoints;
     private final RouteHooks hooks;
-    private final RoomBatcher batcher;
-
-    /** The event loops that have batched room stanzas queued, but whose batch has not been scheduled to run yet. */
-    private final Set<EventLoop> waiting = new HashSet<>();
-
-    /**
-     * The event loops that must run their queued stanzas as soon as the current log entry has been applied. These
-     * stanzas are presence updates, or messages of small rooms. Waiting for the end of the entry lets its stanzas share
-     * one write per recipient, and one replication frame to the standby node.
-     */
-    private final Set<EventLoop> due = new HashSet<>();
+    private final DeliveryServices delivery;
+    private final LogDeliveryQueue queue;
 
     /** The log index of the event being delivered. */
     private long entry;
@@ -130,14 +115,11 @@ final class RoomDelivery {
     /** The recipients of the previous event, which are cached for the next one. */
     private @Nullable Audience last;
 
-    /** The open batch of each event loop. Further events are added to it as long as they have the same recipients. */
-    private final Map<EventLoop, DeliveryBatch> batches = new LinkedHashMap<>();
-
-    RoomDelivery(Endpoints endpoints, RouteHooks hooks, RoomBatcher batcher) {
+    RoomDelivery(Endpoints endpoints, RouteHooks hooks, DeliveryServices delivery) {
         this.endpoints = endpoints;
         this.hooks = hooks;
-        this.batcher = batcher;
-        endpoints.logOrder((loop, task) -> schedule(loop, task, Urgency.NOW));
+        this.delivery = delivery;
+        this.queue = delivery.fromLog();
     }
 
     /** Sets the log index of the events that follow. */
@@ -156,18 +138,6 @@ final class RoomDelivery {
         author = occupant == null ? null : occupant.jid();
     }
 
-    /**
-     * Schedules the queued stanzas for delivery on their event loops. Called when no further log entry is ready to be
-     * applied.
-     */
-    void settled() {
-        closeBatches();
-        waiting.forEach(loop -> batcher.schedule(loop, BATCH_PERIOD_MILLIS));
-        waiting.clear();
-        due.forEach(batcher::runNow);
-        due.clear();
-    }
-
     void all(LiveRoom live, StanzaFactory factory) {
         all(live, factory, Urgency.NOW);
     }
@@ -178,19 +148,27 @@ final class RoomDelivery {
             if (urgency == Urgency.NOW || urgency == Urgency.WITH_OTHERS) {
                 schedule(loop, new DeliveryBatch(recipients, hooks).add(factory, entry, position, author), urgency);
             } else if (urgency == Urgency.WITH_ENTRY || recipients.size() < MIN_BATCHED_RECIPIENTS) {
-                closeBatch(loop);
-                batcher.add(loop, new DeliveryBatch(recipients, hooks).add(factory, entry, position, author), 0);
-                due.add(loop);
-            } else if (batches.computeIfAbsent(loop, first -> new DeliveryBatch(recipients, hooks))
+                queue.withEntry(loop, new DeliveryBatch(recipients, hooks).add(factory, entry, position, author));
+            } else if (openBatch(loop, recipients)
                             .add(factory, entry, position, author)
                             .size()
                     == MAX_BATCH_EVENTS) {
-                closeBatch(loop);
+                queue.close(loop);
             }
         });
         for (Occupant each : audience.replicated) {
             addToReplica(each, DeliveryBatch.addressed(factory.to(each), each), position);
         }
+    }
+
+    /** Returns the loop's open batch. It has these recipients, because a change of the audience closes all batches. */
+    private DeliveryBatch openBatch(EventLoop loop, List<Recipient> recipients) {
+        if (queue.openBatch(loop) instanceof DeliveryBatch open) {
+            return open;
+        }
+        DeliveryBatch batch = new DeliveryBatch(recipients, hooks);
+        queue.open(loop, batch);
+        return batch;
     }
 
     @SuppressWarnings(
@@ -202,7 +180,7 @@ final class RoomDelivery {
         if (known != null && known.of == occupants && known.changes == changes) {
             return known;
         }
-        closeBatches();
+        queue.closeAll();
         Audience found = new Audience(occupants, changes, new LinkedHashMap<>(), new ArrayList<>());
         for (Occupant each : occupants) {
             Endpoint here = endpoints.get(each.session());
@@ -230,7 +208,7 @@ final class RoomDelivery {
      */
     private boolean isReplicatedHere(Occupant occupant) {
         return FederationGateway.isRemoteSession(occupant.session())
-                || endpoints.replicas().hasReplica(occupant.session());
+                || delivery.replicas().hasReplica(occupant.session());
     }
 
     void send(Occupant occupant, List<Stanza> all, Urgency urgency) {
@@ -250,32 +228,24 @@ final class RoomDelivery {
         schedule(here.loop(), run, urgency);
     }
 
+    /** Delivers a stanza that only this node knows to one of its endpoints, after the stanzas of earlier events. */
+    void sendLocally(Endpoint recipient, Stanza stanza) {
+        queue.now(recipient.loop(), () -> recipient.deliver(stanza, null));
+    }
+
     private void schedule(EventLoop loop, Runnable task, Urgency urgency) {
-        closeBatch(loop);
         if (urgency == Urgency.WITH_OTHERS) {
-            batcher.within(loop, JOIN_BATCH_MILLIS, task);
+            queue.within(loop, JOIN_BATCH_MILLIS, task);
         } else {
-            batcher.now(loop, task);
-        }
-    }
-
-    private void closeBatches() {
-        List.copyOf(batches.keySet()).forEach(this::closeBatch);
-    }
-
-    private void closeBatch(EventLoop loop) {
-        DeliveryBatch run = batches.remove(loop);
-        if (run != null) {
-            batcher.add(loop, run, run.size());
-            waiting.add(loop);
+            queue.now(loop, task);
         }
     }
 
     private void addToReplica(Occupant occupant, @Nullable Stanza stanza, int from) {
         if (stanza != null && FederationGateway.isRemoteSession(occupant.session())) {
-            endpoints.remoteDomains().sendFromLog(stanza, entry);
+            delivery.remoteDomains().sendFromLog(stanza, entry);
         } else if (stanza != null && hooks.applyFilters(stanza, null) == null) {
-            endpoints.replicas().appendFromLog(occupant.session(), stanza, entry, from);
+            delivery.replicas().appendFromLog(occupant.session(), stanza, entry, from, true);
         }
     }
 }

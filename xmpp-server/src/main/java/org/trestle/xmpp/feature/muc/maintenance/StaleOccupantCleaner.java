@@ -14,6 +14,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -50,6 +51,7 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
     private final RoomCleanup cleanup;
     private final Timers timers;
     private final Endpoints endpoints;
+    private final DeliveryServices delivery;
     private final BackgroundTaskHealth monitor;
     private final AtomicBoolean retrying = new AtomicBoolean();
     private volatile Timers.@Nullable Timer next;
@@ -68,6 +70,7 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
         this.cleanup = cleanup;
         this.timers = services.timers();
         this.endpoints = services.endpoints();
+        this.delivery = services.delivery();
         this.monitor = new BackgroundTaskHealth("room-occupant-removal", services.registry());
     }
 
@@ -249,7 +252,7 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
         int removals = 0;
         for (LiveRoom live : store.all()) {
             live.retainExpelled(session ->
-                    endpoints.get(session) != null || endpoints.replicas().hasReplica(session));
+                    endpoints.get(session) != null || delivery.replicas().hasReplica(session));
             removeUnadmitted(live);
             for (Occupant each : live.occupants()) {
                 if (!isConnected(live, each) && ++removals <= MAX_REMOVALS_PER_PASS) {
@@ -268,7 +271,7 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
     private boolean isConnected(LiveRoom live, Occupant occupant) {
         Jid jid = occupant.jid();
         if (FederationGateway.isRemoteSession(occupant.session())) {
-            return endpoints.remoteDomains().checkReachable(live.address().domain(), jid.domain());
+            return delivery.remoteDomains().checkReachable(live.address().domain(), jid.domain());
         }
         if (jid instanceof FullJid full) {
             Binding binding = cluster.directory().binding(full.bareJid().toString(), full.resource());

@@ -35,11 +35,6 @@ public final class RaftRoomLog implements RoomLog {
     }
 
     @Override
-    public void batch(Runnable appends) {
-        tables.batch(appends);
-    }
-
-    @Override
     public CompletionStage<?> catchUp() {
         return tables.barrier();
     }

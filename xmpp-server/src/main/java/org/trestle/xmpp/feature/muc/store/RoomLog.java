@@ -31,9 +31,6 @@ public interface RoomLog {
      */
     CompletionStage<Tables.Outcome> append(Change change, Endpoint sender);
 
-    /** Runs {@code appends} on the calling thread. The changes that it submits may be committed together. */
-    void batch(Runnable appends);
-
     /** Completes when this node has applied every change that was committed before the call. */
     CompletionStage<?> catchUp();
 

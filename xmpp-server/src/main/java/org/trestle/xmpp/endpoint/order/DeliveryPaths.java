@@ -11,7 +11,7 @@ import org.trestle.xmpp.stanza.Message;
  * The router's view of the two paths that a stanza can take: an archived message is delivered from the replicated log,
  * and any other stanza directly. The methods are called on the sender's event loop.
  */
-public interface LogAndDirectDeliveryBarrier {
+public interface DeliveryPaths {
     /**
      * Returns whether this message, if it were routed now, would be delivered through the replicated log instead of
      * directly.

@@ -1,9 +1,11 @@
-package org.trestle.xmpp.feature.muc.delivery;
+package org.trestle.xmpp.endpoint.batch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.netty.channel.DefaultEventLoop;
 import io.netty.channel.EventLoop;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -11,15 +13,35 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.time.SystemTimers;
+import org.trestle.cluster.time.Timers;
 
-class RoomBatcherTest {
+class LoopBatcherTest {
     private static final int PERIOD = 60_000;
+    private static final int FULL = 8;
 
     private final EventLoop loop = new DefaultEventLoop();
     /** The clock is frozen, so after one batch the next is never due by itself. */
     private final AtomicLong time = new AtomicLong();
 
-    private final RoomBatcher pace = new RoomBatcher(time::get, Runnable::run);
+    private final Timers real = new SystemTimers(loop);
+    private final Timers frozen = new Timers() {
+        @Override
+        public long nanos() {
+            return time.get();
+        }
+
+        @Override
+        public Instant now() {
+            return Instant.EPOCH;
+        }
+
+        @Override
+        public Timer after(Duration delay, Runnable task) {
+            return real.after(delay, task);
+        }
+    };
+    private final LoopBatcher batcher = new LoopBatcher(frozen, FULL, Runnable::run);
     private final List<String> done = new ArrayList<>();
 
     @AfterEach
@@ -28,8 +50,8 @@ class RoomBatcherTest {
     }
 
     private void soon(String word) {
-        pace.add(loop, () -> done.add(word));
-        pace.schedule(loop, PERIOD);
+        batcher.add(loop, () -> done.add(word), 1);
+        batcher.schedule(loop, PERIOD);
     }
 
     private List<String> afterwards() throws Exception {
@@ -45,7 +67,7 @@ class RoomBatcherTest {
         soon("b");
         soon("c");
         assertEquals(List.of("a"), afterwards());
-        loop.execute(() -> pace.flush(loop));
+        loop.execute(() -> batcher.flush(loop));
         assertEquals(List.of("a", "b", "c"), afterwards());
     }
 
@@ -53,58 +75,73 @@ class RoomBatcherTest {
     void fullBatchDoesNotWait() throws Exception {
         soon("first");
         assertEquals(1, afterwards().size());
-        for (int i = 1; i < RoomBatcher.FULL_BATCH_TASKS; i++) {
+        for (int i = 1; i < FULL; i++) {
             soon("more");
         }
         assertEquals(1, afterwards().size());
         soon("enough");
-        assertEquals(1 + RoomBatcher.FULL_BATCH_TASKS, afterwards().size());
+        assertEquals(1 + FULL, afterwards().size());
         soon("the next");
-        assertEquals(1 + RoomBatcher.FULL_BATCH_TASKS, afterwards().size());
+        assertEquals(1 + FULL, afterwards().size());
     }
 
     @Test
     void batchRunsWhenThePeriodElapses() throws Exception {
-        RoomBatcher real = new RoomBatcher(System::nanoTime, Runnable::run);
-        real.schedule(loop, 30);
+        LoopBatcher timed = new LoopBatcher(real, FULL, Runnable::run);
+        timed.schedule(loop, 30);
         CompletableFuture<Void> went = new CompletableFuture<>();
-        real.add(loop, () -> went.complete(null));
-        real.schedule(loop, 30);
+        timed.add(loop, () -> went.complete(null), 1);
+        timed.schedule(loop, 30);
         went.get(60, TimeUnit.SECONDS);
     }
 
     @Test
+    void taskWithShortPeriodDoesNotWaitForLongerOne() throws Exception {
+        soon("a");
+        assertEquals(List.of("a"), afterwards());
+        soon("b");
+        CompletableFuture<Void> ran = new CompletableFuture<>();
+        batcher.add(loop, () -> ran.complete(null), 1);
+        batcher.schedule(loop, 1);
+        ran.get(30, TimeUnit.SECONDS);
+        assertEquals(List.of("a", "b"), afterwards());
+    }
+
+    @Test
     void unscheduledTasksRunBeforeTheNextImmediateTask() throws Exception {
-        pace.add(loop, () -> done.add("a"));
-        pace.add(loop, () -> done.add("b"));
+        batcher.add(loop, () -> done.add("a"), 1);
+        batcher.add(loop, () -> done.add("b"), 1);
         assertEquals(List.of(), afterwards());
-        pace.now(loop, () -> done.add("c"));
+        batcher.now(loop, () -> done.add("c"));
         assertEquals(List.of("a", "b", "c"), afterwards());
     }
 
     @Test
     void delayedTasksAreBatchedInOrder() throws Exception {
-        pace.within(loop, PERIOD, () -> done.add("a"));
-        pace.within(loop, PERIOD, () -> done.add("b"));
+        batcher.within(loop, PERIOD, () -> done.add("a"));
+        batcher.within(loop, PERIOD, () -> done.add("b"));
         assertEquals(List.of(), afterwards());
-        pace.now(loop, () -> done.add("c"));
+        batcher.now(loop, () -> done.add("c"));
         assertEquals(List.of("a", "b", "c"), afterwards());
         CompletableFuture<Void> went = new CompletableFuture<>();
-        new RoomBatcher(System::nanoTime, Runnable::run).within(loop, 1, () -> went.complete(null));
+        new LoopBatcher(real, FULL, Runnable::run).within(loop, 1, () -> went.complete(null));
         went.get(60, TimeUnit.SECONDS);
     }
 
     @Test
     void longBatchYieldsAndKeepsItsOrder() throws Exception {
         for (String word : List.of("a", "b", "c")) {
-            pace.add(loop, () -> {
-                done.add(word);
-                time.addAndGet(TimeUnit.MILLISECONDS.toNanos(30));
-            });
+            batcher.add(
+                    loop,
+                    () -> {
+                        done.add(word);
+                        time.addAndGet(TimeUnit.MILLISECONDS.toNanos(30));
+                    },
+                    1);
         }
         loop.submit(
                         () -> { // Queue both before either runs.
-                            pace.now(loop, () -> done.add("d"));
+                            batcher.now(loop, () -> done.add("d"));
                             loop.execute(() -> done.add("somebody else"));
                         })
                 .get(60, TimeUnit.SECONDS);
@@ -116,11 +153,14 @@ class RoomBatcherTest {
 
     @Test
     void failingTaskDoesNotBlockTheOthers() throws Exception {
-        pace.add(loop, () -> {
-            throw new IllegalStateException("on purpose");
-        });
-        pace.add(loop, () -> done.add("b"));
-        loop.execute(() -> pace.flush(loop));
+        batcher.add(
+                loop,
+                () -> {
+                    throw new IllegalStateException("on purpose");
+                },
+                1);
+        batcher.add(loop, () -> done.add("b"), 1);
+        loop.execute(() -> batcher.flush(loop));
         assertEquals(List.of("b"), afterwards());
     }
 }

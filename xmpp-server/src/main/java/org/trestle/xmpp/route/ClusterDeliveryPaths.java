@@ -5,7 +5,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.xmpp.endpoint.order.LogAndDirectDeliveryBarrier;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 
@@ -13,7 +13,7 @@ import org.trestle.xmpp.stanza.Message;
  * Decides how a message is delivered within the cluster. A message that its recipient archives goes through the Raft
  * log, and any other message is sent directly to the recipient's node.
  */
-record ClusterDeliveryOrderBarrier(Cluster cluster, RouteHooks hooks) implements LogAndDirectDeliveryBarrier {
+record ClusterDeliveryPaths(Cluster cluster, RouteHooks hooks) implements DeliveryPaths {
     @Override
     public boolean usesLog(Message message, Jid from, Priority sender) {
         MessageArchiver archiver = hooks.archiver();

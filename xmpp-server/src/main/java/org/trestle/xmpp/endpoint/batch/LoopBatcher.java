@@ -1,6 +1,7 @@
-package org.trestle.xmpp.feature.muc.delivery;
+package org.trestle.xmpp.endpoint.batch;
 
 import io.netty.channel.EventLoop;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -10,17 +11,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.time.Timers;
 
 /**
- * Runs room tasks on event loops in batches. Batching lets several messages share one log entry when they are
- * committed, and one system call per recipient when they are delivered. Each event loop has one FIFO queue. A batch
- * runs without delay if the queue has been idle, or if it already holds enough tasks.
+ * Runs tasks on event loops in batches. Each event loop has one FIFO queue. A batch runs without delay if the queue has
+ * been idle, or if it is full. Thread-safe.
  */
-public final class RoomBatcher {
-    private static final Logger LOG = LoggerFactory.getLogger(RoomBatcher.class);
+final class LoopBatcher {
+    private static final Logger LOG = LoggerFactory.getLogger(LoopBatcher.class);
 
     private static final long LONG_AGO_NANOS = TimeUnit.HOURS.toNanos(1);
 
@@ -30,48 +30,42 @@ public final class RoomBatcher {
      */
     private static final long TIME_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /**
-     * A batch runs without further delay once it has this many tasks. Waiting for more would save little, and would
-     * slow down a sender that waits for the room to echo its own message.
-     */
-    static final int FULL_BATCH_TASKS = 8;
+    private static final int NOT_SCHEDULED = Integer.MAX_VALUE;
 
-    private final LongSupplier nanos;
+    private final Timers timers;
+    private final int fullWeight;
     private final Consumer<Runnable> batchRunner;
     private final Map<EventLoop, LoopQueue> queues = new ConcurrentHashMap<>();
 
     /**
      * Creates the batcher.
      *
+     * @param fullWeight the total weight of tasks at which a batch runs without further delay
      * @param batchRunner is called with each batch, and must run it
      */
-    public RoomBatcher(LongSupplier nanos, Consumer<Runnable> batchRunner) {
-        this.nanos = nanos;
+    LoopBatcher(Timers timers, int fullWeight, Consumer<Runnable> batchRunner) {
+        this.timers = timers;
+        this.fullWeight = fullWeight;
         this.batchRunner = batchRunner;
     }
 
     /** Appends a task to the event loop's queue. The task runs with the next batch, which the caller must schedule. */
-    public void add(EventLoop loop, Runnable task) {
-        add(loop, task, 1);
-    }
-
-    /** Appends a task that counts as {@code count} tasks towards {@link #FULL_BATCH_TASKS}. */
-    void add(EventLoop loop, Runnable task, int count) {
+    void add(EventLoop loop, Runnable task, int weight) {
         LoopQueue queue = queue(loop);
         queue.waiting.add(task);
-        queue.added.addAndGet(count);
+        queue.added.addAndGet(weight);
     }
 
     /**
      * Schedules the loop's queued tasks to run as a batch. The batch runs immediately if it is full, and otherwise no
      * earlier than {@code period} milliseconds after the previous batch.
      */
-    public void schedule(EventLoop loop, int period) {
-        queue(loop).schedule(TimeUnit.MILLISECONDS.toNanos(period));
+    void schedule(EventLoop loop, int period) {
+        queue(loop).schedule(period);
     }
 
     /** Appends a task that may be delayed by up to {@code millis}. A later task may cause it to run earlier. */
-    public void within(EventLoop loop, int millis, Runnable task) {
+    void within(EventLoop loop, int millis, Runnable task) {
         LoopQueue queue = queue(loop);
         queue.waiting.add(task);
         queue.scheduleWithin(millis);
@@ -86,11 +80,16 @@ public final class RoomBatcher {
     /** Schedules the tasks that are queued for this event loop to run without delay. */
     void runNow(EventLoop loop) {
         LoopQueue queue = queue(loop);
-        queue.after(0, queue);
+        if (queue.runQueued.compareAndSet(false, true)) {
+            queue.after(0, () -> {
+                queue.runQueued.set(false);
+                queue.run();
+            });
+        }
     }
 
     /** Runs all tasks that are queued for the event loop. Must be called on that event loop. */
-    public void flush(EventLoop loop) {
+    void flush(EventLoop loop) {
         LoopQueue queue = queue(loop);
         if (!queue.waiting.isEmpty()) {
             batchRunner.accept(queue::flush);
@@ -103,22 +102,27 @@ public final class RoomBatcher {
 
     private final class LoopQueue implements Runnable {
         private final EventLoop loop;
+        private final Timers loopTimers;
         private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
         private final AtomicInteger added = new AtomicInteger();
-        private final AtomicBoolean scheduled = new AtomicBoolean();
+        /** The shortest period for which a batch is scheduled. */
+        private final AtomicInteger scheduledPeriod = new AtomicInteger(NOT_SCHEDULED);
+
+        private final AtomicBoolean runQueued = new AtomicBoolean();
         private final AtomicBoolean scheduledWithin = new AtomicBoolean();
-        private volatile long last = nanos.getAsLong() - LONG_AGO_NANOS;
+        private volatile long last = timers.nanos() - LONG_AGO_NANOS;
 
         LoopQueue(EventLoop loop) {
             this.loop = loop;
+            this.loopTimers = timers.on(loop);
         }
 
-        void schedule(long period) {
-            if (added.get() >= FULL_BATCH_TASKS) {
+        void schedule(int period) {
+            if (added.get() >= fullWeight) {
                 added.set(0);
                 after(0, this::begin);
-            } else if (scheduled.compareAndSet(false, true)) {
-                after(last + period - nanos.getAsLong(), this::scheduled);
+            } else if (scheduledPeriod.getAndAccumulate(period, Math::min) > period) {
+                after(last + TimeUnit.MILLISECONDS.toNanos(period) - timers.nanos(), this::scheduled);
             }
         }
 
@@ -134,7 +138,7 @@ public final class RoomBatcher {
         private void after(long pause, Runnable task) {
             try {
                 if (pause > 0) {
-                    loop.schedule(task, pause, TimeUnit.NANOSECONDS);
+                    loopTimers.after(Duration.ofNanos(pause), task);
                 } else {
                     loop.execute(task);
                 }
@@ -145,13 +149,13 @@ public final class RoomBatcher {
 
         /** Starts the scheduled batch. Tasks that are added from now on schedule a new one. */
         private void scheduled() {
-            scheduled.set(false);
+            scheduledPeriod.set(NOT_SCHEDULED);
             begin();
         }
 
         private void begin() {
             added.set(0);
-            last = nanos.getAsLong();
+            last = timers.nanos();
             run();
         }
 
@@ -163,10 +167,10 @@ public final class RoomBatcher {
         }
 
         private void runSlice() {
-            long until = nanos.getAsLong() + TIME_SLICE_NANOS;
+            long until = timers.nanos() + TIME_SLICE_NANOS;
             while (runNext()) {
-                if (nanos.getAsLong() - until > 0 && !waiting.isEmpty()) {
-                    loop.schedule(this, 0, TimeUnit.NANOSECONDS);
+                if (timers.nanos() - until > 0 && !waiting.isEmpty()) {
+                    loopTimers.after(Duration.ZERO, this);
                     return;
                 }
             }
@@ -187,7 +191,7 @@ public final class RoomBatcher {
             try {
                 task.run();
             } catch (RuntimeException internalError) {
-                LOG.error("a room task failed: internal error", internalError);
+                LOG.error("a batched task failed: internal error", internalError);
             }
             return true;
         }
