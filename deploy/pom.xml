@@ -110,7 +110,7 @@
                 <data>
                   <src>${project.build.directory}/trestle</src>
                   <type>directory</type>
-                  <excludes>bin/**,share/**,lib/prepare,lib/classes.jsa,conf/trestle.conf</excludes>
+                  <excludes>bin/**,share/**,lib/prepare,lib/*.jsa,conf/trestle.conf</excludes>
                   <mapper>
                     <type>perm</type>
                     <prefix>/usr/lib/trestle</prefix>

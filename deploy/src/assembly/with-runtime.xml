@@ -11,7 +11,7 @@
       <excludes>
         <exclude>bin/**</exclude>
         <exclude>lib/prepare</exclude>
-        <exclude>lib/classes.jsa</exclude>
+        <exclude>lib/*.jsa</exclude>
       </excludes>
       <fileMode>0644</fileMode>
     </fileSet>
