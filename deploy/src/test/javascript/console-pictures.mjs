@@ -1,4 +1,4 @@
-// Takes the screenshots of docs/how-to/web-console.md. Usage, while deploy/quickstart runs and has some users, rooms and spaces:
+// Takes the screenshots of docs/how-to/web-console.md. Usage, while deploy/quickstart runs and has some users and spaces:
 // PASSWORD=... node console-pictures.mjs https://127.0.0.1:8443/ ../../../../docs/pictures
 // Afterwards, reduce their size with "pngquant --force --ext .png 64 console-*.png".
 import { launch } from "./chromium.mjs";
@@ -25,21 +25,10 @@ async function take(name) {
   await page.screenshot({ path: `${directory}/console-${name}.png`, clip: { x: 0, y: 0, width: WIDTH, height } });
 }
 
-for (const name of ["users", "sessions", "spaces", "rooms", "bridges", "relays", "certificates"]) {
+for (const name of ["users", "spaces"]) {
   await open(page, name);
   await take(name);
 }
-
-await open(page, "users/import");
-const csv = "Email,Password\nalice@trestle.test,one\nnora@trestle.test,two\nomar@example.org,three\npriya@trestle.test,four\n";
-await page.getByLabel("CSV file").setInputFiles({ name: "users.csv", mimeType: "text/csv", buffer: Buffer.from(csv) });
-await page.getByRole("table").waitFor();
-await page.locator(".card").last().screenshot({ path: `${directory}/console-import.png` });
-
-await page.goto(`${address}#/`);
-await page.getByText("15 minutes").click();
-await page.waitForFunction(() => document.querySelectorAll("#chart-logins .time-label").length === 3);
-await page.locator(".card:has(.rates)").screenshot({ path: `${directory}/console-charts.png` });
 
 for (const [name, path, options] of [["phone", "users", {}], ["phone-arabic-dark", "spaces", { locale: "ar", colorScheme: "dark" }]]) {
   const phone = (await logIn(setup, "admin", { viewport: PHONE, ...options })).page;

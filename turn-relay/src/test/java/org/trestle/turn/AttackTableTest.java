@@ -18,14 +18,14 @@ import org.junit.jupiter.api.Disabled;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 
-/** Checks that every test named in the documentation's table of attacks exists and is enabled. */
+/** Checks that every test named in the table of attacks, {@code attacks.md}, exists and is enabled. */
 final class AttackTableTest {
     private static final Pattern NAMED = Pattern.compile("`(\\w+(?:Test|IT))\\.(\\w+)`");
 
     @Test
     void everyRowNamesATestThatRuns() throws Exception {
         Map<String, Class<?>> classes = classes();
-        List<String> rows = Files.readAllLines(Path.of("..", "docs", "explanation", "turn-security.md")).stream()
+        List<String> rows = Files.readAllLines(Path.of("src", "test", "resources", "attacks.md")).stream()
                 .filter(line -> line.startsWith("| ") && !line.startsWith("| Attack |"))
                 .toList();
         assertTrue(rows.size() >= 20, rows.size() + " rows");

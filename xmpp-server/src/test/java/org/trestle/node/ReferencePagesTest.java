@@ -36,9 +36,8 @@ final class ReferencePagesTest {
     @Test
     void commands() throws IOException {
         GeneratedPage page = new GeneratedPage("commands.md", "Commands", """
-                A command is sent to the running node on the same host. The Debian package installs the programs `xmpp` and `trestle`;
-                type the other commands after `trestle`, as in `trestle turn status`. The same commands are available over SSH and through
-                the [HTTP API](http-api.md).
+                A command is sent to the running node on the same host. The same commands are available over SSH, where the word
+                `trestle` is optional, and through the [HTTP API](http-api.md).
 
                 Every command accepts `--json` (print the result as one JSON object), `--node DIR` (select the node by its data directory)
                 and `--help`. The exit status is 0 on success and 1 on failure; with `--check`, 2 means that the node does not serve clients.
@@ -53,7 +52,7 @@ final class ReferencePagesTest {
             commands.stream()
                     .filter(command -> command.path().get(0).equals(program))
                     .forEach(command -> page.row(
-                            "`" + command.line() + "`",
+                            (program.equals("xmpp") ? "`" : "`trestle ") + command.line() + "`",
                             command.summary(),
                             command.permission() == ConsoleCommand.Permission.LOOK ? "yes" : ""));
         }
