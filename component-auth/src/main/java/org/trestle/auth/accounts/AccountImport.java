@@ -11,7 +11,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.prep.SaslPrep;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKeys;
@@ -21,6 +21,7 @@ import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.task.OptimisticUpdate;
 
 /**
  * One run of an account import. Each batch is written in one change while the keys of the next batch are derived on all
@@ -28,7 +29,8 @@ import org.trestle.cluster.api.Tables;
  */
 final class AccountImport {
     private static final int BATCH_SIZE = 200;
-    private static final int MAX_ATTEMPTS = 3;
+    /** How often a batch is submitted while the cluster has no leader. */
+    private static final int MAX_SUBMISSIONS = 3;
 
     private final Tables tables;
     private final DeletedAccountTombstones deletedNames;
@@ -145,11 +147,21 @@ final class AccountImport {
                 .anyMatch(key -> KeyDerivation.matchesNow(key, password));
     }
 
-    private CompletionStage<Void> commit(Batch batch, int attempt) {
-        return deletedNames.prepare(batch.keys().keySet()).thenCompose(clean -> write(batch, attempt));
+    private CompletionStage<Void> commit(Batch batch, int submission) {
+        return OptimisticUpdate.retry(
+                        number -> deletedNames.prepare(batch.keys().keySet()).thenCompose(clean -> write(batch)),
+                        written -> !written,
+                        () -> new AccountException(
+                                ErrorCategory.BUSY, "these accounts are being changed concurrently; try again"))
+                .thenAccept(written -> {})
+                .exceptionallyCompose(
+                        failure -> submission < MAX_SUBMISSIONS && isTransient(FailureCauses.cause(failure))
+                                ? commit(batch, submission + 1)
+                                : CompletableFuture.failedFuture(failure));
     }
 
-    private CompletionStage<Void> write(Batch batch, int attempt) {
+    /** Completes with false after a conflict. */
+    private CompletionStage<Boolean> write(Batch batch) {
         Change.Builder change = Change.of();
         int fresh = 0;
         int changed = 0;
@@ -182,19 +194,14 @@ final class AccountImport {
         int nowUpdated = changed;
         if (fresh + changed == 0) {
             count(batch, nowAdded, nowUpdated);
-            return CompletableFuture.completedFuture(null);
+            return CompletableFuture.completedFuture(true);
         }
-        return tables.commit(change.build())
-                .thenCompose(outcome -> {
-                    if (outcome.applied()) {
-                        count(batch, nowAdded, nowUpdated);
-                        return CompletableFuture.<Void>completedFuture(null);
-                    }
-                    return attempt < MAX_ATTEMPTS ? commit(batch, attempt + 1) : tooBusy(outcome.conflict());
-                })
-                .exceptionallyCompose(failure -> attempt < MAX_ATTEMPTS && isTransient(FailureCauses.cause(failure))
-                        ? commit(batch, attempt + 1)
-                        : CompletableFuture.failedFuture(failure));
+        return tables.commit(change.build()).thenApply(outcome -> {
+            if (outcome.applied()) {
+                count(batch, nowAdded, nowUpdated);
+            }
+            return outcome.applied();
+        });
     }
 
     /**
@@ -225,11 +232,6 @@ final class AccountImport {
     private ImportReport report() {
         int remaining = file.entries().size() - added - updated - unchanged;
         return new ImportReport(added, updated, unchanged, file.refused(), remaining, file.errors());
-    }
-
-    private static CompletionStage<Void> tooBusy(@Nullable String conflict) {
-        return CompletableFuture.failedFuture(
-                new AccountException("account " + conflict + " is being changed concurrently; try again"));
     }
 
     /** Adds the import's progress to the failure's message if any accounts have already been imported. */

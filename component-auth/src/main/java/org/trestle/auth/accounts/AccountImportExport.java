@@ -3,6 +3,7 @@ package org.trestle.auth.accounts;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -19,6 +20,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.BoundedExecutors;
+import org.trestle.cluster.task.OptimisticUpdate;
 
 /** Creates accounts in batches from the credentials of another server, and reads credentials for an export. Thread-safe. */
 public final class AccountImportExport {
@@ -28,8 +30,6 @@ public final class AccountImportExport {
 
     /** The maximum number of accounts in one call of {@link #create}, which writes them in one log entry. */
     public static final int MAX_BATCH_ACCOUNTS = 200;
-
-    private static final int MAX_ATTEMPTS = 3;
 
     /**
      * An account to create. With neither a password nor keys, the account cannot log in until it is given a password or
@@ -100,7 +100,7 @@ public final class AccountImportExport {
                 .toList();
         return CompletableFuture.allOf(checks.toArray(CompletableFuture<?>[]::new))
                 .thenCompose(done -> write(
-                        checks.stream().map(checked -> checked.getNow(null)).toList(), 1));
+                        checks.stream().map(checked -> checked.getNow(null)).toList()));
     }
 
     /** Returns an account's keys, even if it is disabled. The list is empty if it has no local password or does not exist. */
@@ -133,41 +133,40 @@ public final class AccountImportExport {
         }
     }
 
-    private CompletionStage<List<Result>> write(List<Checked> batch, int attempt) {
+    private CompletionStage<List<Result>> write(List<Checked> batch) {
         List<String> names = batch.stream()
                 .filter(each -> each.keys() != null)
                 .map(each -> each.result().jid())
                 .distinct()
                 .toList();
-        return deletedNames.prepare(names).thenCompose(clean -> {
-            Change.Builder builder = Change.of();
-            Set<String> added = new HashSet<>();
-            List<Result> results = new ArrayList<>();
-            for (Checked each : batch) {
-                String jid = each.result().jid();
-                if (each.keys() == null) {
-                    results.add(each.result());
-                } else if (tables.get(ReplicatedAccountStore.TABLE, jid) != null || !added.add(jid)) {
-                    results.add(new Result(jid, Outcome.EXISTS, ""));
-                } else {
-                    add(builder, jid, each.keys());
-                    results.add(each.result());
-                }
+        return OptimisticUpdate.retry(
+                        number -> deletedNames.prepare(names).thenCompose(clean -> attempt(batch)),
+                        Optional::isEmpty,
+                        () -> new AccountException(
+                                ErrorCategory.BUSY, "these accounts are being changed concurrently; try again"))
+                .thenApply(Optional::orElseThrow);
+    }
+
+    /** Completes with an empty result after a conflict. */
+    private CompletionStage<Optional<List<Result>>> attempt(List<Checked> batch) {
+        Change.Builder builder = Change.of();
+        Set<String> added = new HashSet<>();
+        List<Result> results = new ArrayList<>();
+        for (Checked each : batch) {
+            String jid = each.result().jid();
+            if (each.keys() == null) {
+                results.add(each.result());
+            } else if (tables.get(ReplicatedAccountStore.TABLE, jid) != null || !added.add(jid)) {
+                results.add(new Result(jid, Outcome.EXISTS, ""));
+            } else {
+                add(builder, jid, each.keys());
+                results.add(each.result());
             }
-            if (added.isEmpty()) {
-                return CompletableFuture.completedFuture(results);
-            }
-            return tables.commit(builder.build()).thenCompose(outcome -> {
-                if (outcome.applied()) {
-                    return CompletableFuture.completedFuture(results);
-                }
-                return attempt < MAX_ATTEMPTS
-                        ? write(batch, attempt + 1)
-                        : ReplicatedAccountStore.failed(
-                                ErrorCategory.BUSY,
-                                "account " + outcome.conflict() + " is being changed concurrently; try again");
-            });
-        });
+        }
+        return added.isEmpty()
+                ? CompletableFuture.completedFuture(Optional.of(results))
+                : tables.commit(builder.build())
+                        .thenApply(outcome -> outcome.applied() ? Optional.of(results) : Optional.empty());
     }
 
     /** Adds an account, and deletes the rows that a former account of this name has left behind. */

@@ -13,6 +13,8 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.cluster.task.OptimisticUpdate.Plan;
 
 /**
  * Decides whether a {@link LoginCredential} is still valid, and revokes credentials. A revocation is one replicated
@@ -21,7 +23,6 @@ import org.trestle.cluster.api.Tables;
  */
 public final class CredentialRevocations {
     private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "revocations";
-    private static final int MAX_ATTEMPTS = 5;
 
     private final Tables tables;
 
@@ -68,10 +69,16 @@ public final class CredentialRevocations {
 
     /** Revokes the credentials of these devices, or of all devices if {@code devices} is null. */
     public CompletionStage<Void> revoke(String jid, @Nullable Collection<String> devices) {
-        return revoke(jid, devices, 1);
+        return OptimisticUpdate.commit(
+                        tables::commit,
+                        () -> new Plan<>(revocation(jid, devices), true),
+                        () -> new AccountException(
+                                ErrorCategory.BUSY, "the logins of " + jid + " keep changing; try again"))
+                .thenCompose(revoked ->
+                        tables.awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS).exceptionally(lost -> null));
     }
 
-    private CompletionStage<Void> revoke(String jid, @Nullable Collection<String> devices, int attempt) {
+    private Change revocation(String jid, @Nullable Collection<String> devices) {
         Change.Builder change = Change.of();
         if (devices == null) {
             revokeAll(change, jid);
@@ -80,15 +87,7 @@ public final class CredentialRevocations {
             write(change, jid, row, RevocationRecord.decode(row).withDevices(devices));
             devices.forEach(device -> FastTokenStore.revoke(change, jid, device));
         }
-        return tables.commit(change.build()).thenCompose(outcome -> {
-            if (outcome.applied()) {
-                return tables.awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS).exceptionally(lost -> null);
-            }
-            return attempt < MAX_ATTEMPTS
-                    ? revoke(jid, devices, attempt + 1)
-                    : ReplicatedAccountStore.failed(
-                            ErrorCategory.BUSY, "the logins of " + jid + " keep changing; try again");
-        });
+        return change.build();
     }
 
     /** Adds the revocation of all credentials and FAST tokens of an account to a change. */

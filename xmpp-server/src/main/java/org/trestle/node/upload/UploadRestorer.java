@@ -6,9 +6,11 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
+import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.node.backup.BackupSection;
 import org.trestle.node.console.Await;
 import org.trestle.node.shell.ConsoleException;
@@ -19,7 +21,6 @@ import org.trestle.store.blob.NoSpaceException;
 
 /** Restores the content of uploaded files from one backup, and finds the files that remain unreadable. Its methods block. */
 final class UploadRestorer {
-    private static final int MAX_RECORD_ATTEMPTS = 3;
 
     private final UploadService uploads;
     private final BackupSection.EntryReader in;
@@ -141,16 +142,21 @@ final class UploadRestorer {
     }
 
     private void record(String id, UploadRecord.Stored file) throws ConsoleException, IOException {
-        for (int attempt = 0; attempt < MAX_RECORD_ATTEMPTS; attempt++) {
-            // The record is read again, because background repair may change it.
-            UploadRecord current = uploads.store.get(id);
-            if (current == null || Await.done(uploads.store.save(current.with(file)), Await.CHANGE_TIMEOUT)) {
-                if (file.inS3()) {
-                    uploads.contents.disk().delete(file.blob());
-                }
-                return;
-            }
+        Await.done(
+                OptimisticUpdate.retry(
+                        number -> {
+                            // The record is read again, because background repair may change it.
+                            UploadRecord current = uploads.store.get(id);
+                            return current == null
+                                    ? CompletableFuture.completedFuture(true)
+                                    : uploads.store.save(current.with(file));
+                        },
+                        saved -> !saved,
+                        () -> new ConsoleException(
+                                ErrorCategory.BUSY, "the record of the uploaded file " + id + " keeps changing")),
+                Await.CHANGE_TIMEOUT);
+        if (file.inS3()) {
+            uploads.contents.disk().delete(file.blob());
         }
-        throw new ConsoleException(ErrorCategory.BUSY, "the record of the uploaded file " + id + " keeps changing");
     }
 }

@@ -8,6 +8,8 @@ import java.util.function.Predicate;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.cluster.task.OptimisticUpdate.Plan;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
@@ -36,7 +38,6 @@ public final class RoomAdminCommands {
     private static final int MAX_PAGE_ROOMS = 10_000;
     private static final int MAX_LIMIT = 1_000_000;
     private static final int MAX_REASON_CHARS = 1_000;
-    private static final int MAX_CONFLICTS = 100;
 
     private enum Order {
         SIZE,
@@ -198,20 +199,22 @@ public final class RoomAdminCommands {
             throw missing(room);
         }
         DataLossGuard.check(cluster, request, () -> store.storedDataOf(room.toString()));
-        int conflicts = 0;
-        while (true) {
-            Change step = directory().nextDestructionStep(room, identity, reason);
-            if (step == null) {
-                Await.appliedEverywhere(cluster);
-                return Confirmation.of("the room " + room + " was destroyed");
-            }
-            if (!Await.done(cluster.tables().commit(step), Await.CHANGE_TIMEOUT).applied()
-                    && ++conflicts > MAX_CONFLICTS) {
-                throw new ConsoleException(
-                        ErrorCategory.BUSY,
-                        "the room " + room + " kept changing while it was being destroyed; try again");
-            }
+        boolean remaining = true;
+        while (remaining) {
+            remaining = Await.done(
+                    OptimisticUpdate.commit(
+                            cluster.tables()::commit,
+                            () -> {
+                                Change step = directory().nextDestructionStep(room, identity, reason);
+                                return new Plan<>(step, step != null);
+                            },
+                            () -> new ConsoleException(
+                                    ErrorCategory.BUSY,
+                                    "the room " + room + " kept changing while it was being destroyed; try again")),
+                    Await.CHANGE_TIMEOUT);
         }
+        Await.appliedEverywhere(cluster);
+        return Confirmation.of("the room " + room + " was destroyed");
     }
 
     private Limits limits(ConsoleRequest request) {

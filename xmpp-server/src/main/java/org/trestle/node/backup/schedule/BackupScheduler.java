@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -20,6 +21,7 @@ import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.backup.BackupCommandResult;
 import org.trestle.node.backup.BackupCreator;
@@ -44,7 +46,6 @@ public final class BackupScheduler implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupScheduler.class);
     private static final int SERIES_CHARS = 8;
     private static final int MAX_PROBLEM_CHARS = 1_000;
-    private static final int MAX_RECORD_ATTEMPTS = 3;
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
     /** Creates the store for a bucket, without contacting it. */
@@ -223,14 +224,18 @@ public final class BackupScheduler implements AutoCloseable {
 
     /** Records the outcome of an attempt, unless the operator has changed the schedule meanwhile. */
     private void record(BackupSchedule schedule, UnaryOperator<State> change) throws ConsoleException {
-        for (int attempt = 0; attempt < MAX_RECORD_ATTEMPTS; attempt++) {
-            State state = store.state();
-            if (state == null
-                    || !schedule.equals(store.schedule())
-                    || Await.done(store.save(change.apply(state)), Await.CHANGE_TIMEOUT)) {
-                return;
-            }
-        }
+        Await.done(
+                OptimisticUpdate.retry(
+                        number -> {
+                            State state = store.state();
+                            return state == null || !schedule.equals(store.schedule())
+                                    ? CompletableFuture.completedFuture(true)
+                                    : store.save(change.apply(state));
+                        },
+                        saved -> !saved,
+                        () -> new ConsoleException(
+                                ErrorCategory.BUSY, "the state of the backup schedule keeps changing")),
+                Await.CHANGE_TIMEOUT);
     }
 
     BackupDestination open(BackupSchedule schedule) throws IOException {

@@ -1,13 +1,10 @@
 package org.trestle.xmpp.feature.blocking;
 
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 
 /** Reads and extends block lists, for an import or export. Thread-safe. */
@@ -24,17 +21,7 @@ public final class BlockListImportExport {
 
     /** Adds addresses. The stage fails with a {@link StanzaErrorException} if the list would be too long. */
     public CompletionStage<Void> block(BareJid account, Set<Jid> jids) {
-        BlockList list = list(account).with(jids);
-        if (!list.fits()) {
-            return CompletableFuture.failedFuture(new StanzaErrorException(
-                    StanzaError.Condition.POLICY_VIOLATION,
-                    "an account can block at most " + BlockList.MAX_JIDS + " addresses"));
-        }
-        return tables.commit(Change.of()
-                        .put(BlockListCache.TABLE, account.toString(), list.encode(), list.version())
-                        .build())
-                .thenCompose(
-                        outcome -> outcome.applied() ? CompletableFuture.completedFuture(null) : block(account, jids));
+        return BlockListWriter.update(tables, tables::commit, account, list -> list.with(jids));
     }
 
     private BlockList list(BareJid account) {

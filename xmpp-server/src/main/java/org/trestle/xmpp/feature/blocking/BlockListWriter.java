@@ -2,11 +2,15 @@ package org.trestle.xmpp.feature.blocking;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.cluster.task.OptimisticUpdate.Plan;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
@@ -16,14 +20,10 @@ import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.stanza.StanzaErrorException;
 
 /** Commits the changes to an account's block list in the order of the requests, and answers them. */
 final class BlockListWriter {
-    /**
-     * The maximum number of attempts to commit a change. An attempt fails if another node has changed the same list
-     * first.
-     */
-    private static final int MAX_ATTEMPTS = 10;
 
     private final FeatureServices services;
     private final Tables tables;
@@ -45,11 +45,23 @@ final class BlockListWriter {
             return;
         }
         sender.pauseReading(request);
-        sender.deferAckUntil(turns.submit(sender.address().bareJid(), () -> attempt(sender, request, edit, 1))
+        BareJid account = sender.address().bareJid();
+        sender.deferAckUntil(turns.submit(
+                        account,
+                        () -> update(tables, change -> sender.commit(tables, change), account, edit)
+                                .thenRun(request::answer)
+                                .exceptionallyCompose(failed -> {
+                                    if (FailureCauses.cause(failed) instanceof StanzaErrorException refused) {
+                                        request.refuse(refused.error());
+                                        return CompletableFuture.completedFuture(null);
+                                    }
+                                    return CompletableFuture.failedFuture(failed);
+                                }))
                 .whenComplete((done, failed) -> {
                     sender.resumeReading(request);
                     if (failed != null && !sender.willResend()) {
-                        request.refuse(unwritten(failed));
+                        request.refuse(
+                                CommitFailureStanzaErrors.error(failed, "the cluster did not answer; try again"));
                     }
                 }));
     }
@@ -63,31 +75,31 @@ final class BlockListWriter {
                 : null;
     }
 
-    private CompletionStage<Void> attempt(
-            ClientSession sender, IqRequest request, UnaryOperator<BlockList> edit, int number) {
-        BareJid account = sender.address().bareJid();
+    /** Edits a block list. The stage fails with a {@link StanzaErrorException} if the list would be too long or keeps changing. */
+    static CompletionStage<Void> update(
+            Tables tables,
+            Function<Change, CompletionStage<Tables.Outcome>> commit,
+            BareJid account,
+            UnaryOperator<BlockList> edit) {
+        return OptimisticUpdate.commit(
+                        commit,
+                        () -> plan(tables, account, edit),
+                        () -> new StanzaErrorException(
+                                Condition.RESOURCE_CONSTRAINT, "the block list keeps changing; try again"))
+                .thenAccept(list -> {});
+    }
+
+    private static Plan<BlockList> plan(Tables tables, BareJid account, UnaryOperator<BlockList> edit)
+            throws StanzaErrorException {
         BlockList old = BlockList.of(tables.get(BlockListCache.TABLE, account.toString()));
         BlockList list = edit.apply(old);
-        if (list.jids().equals(old.jids())) {
-            request.answer();
-        } else if (!list.fits() && list.jids().size() > old.jids().size()) {
-            request.refuse(StanzaError.of(
+        if (!list.fits() && list.jids().size() > old.jids().size()) {
+            throw new StanzaErrorException(
                     Condition.POLICY_VIOLATION,
                     "an account can block at most " + BlockList.MAX_JIDS + " addresses, of at most "
-                            + BlockList.MAX_BYTES / 1024 + " KiB together; unblock some first"));
-        } else {
-            return sender.commit(tables, change(account, old, list)).thenCompose(outcome -> {
-                if (outcome.applied()) {
-                    request.answer();
-                } else if (number < MAX_ATTEMPTS) {
-                    return attempt(sender, request, edit, number + 1);
-                } else {
-                    request.refuse(unwritten(null));
-                }
-                return CompletableFuture.completedFuture(null);
-            });
+                            + BlockList.MAX_BYTES / 1024 + " KiB together; unblock some first");
         }
-        return CompletableFuture.completedFuture(null);
+        return new Plan<>(list.jids().equals(old.jids()) ? null : change(account, old, list), list);
     }
 
     private static Change change(BareJid account, BlockList old, BlockList list) {
@@ -98,9 +110,5 @@ final class BlockListWriter {
                 : Change.of()
                         .put(BlockListCache.TABLE, account.toString(), list.encode(), old.version())
                         .build();
-    }
-
-    private static StanzaError unwritten(@Nullable Throwable failed) {
-        return CommitFailureStanzaErrors.error(failed, "the cluster did not answer; try again");
     }
 }

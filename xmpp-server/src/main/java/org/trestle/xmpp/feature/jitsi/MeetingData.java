@@ -5,9 +5,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.xmpp.feature.muc.Rooms;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.BareJid;
@@ -19,8 +21,6 @@ import org.trestle.xmpp.jid.BareJid;
 public final class MeetingData {
     /** The maximum size of a row. */
     public static final int MAX_BYTES = 128 << 10;
-
-    private static final int MAX_ATTEMPTS = 20;
 
     /**
      * Computes the next value from the current one. Null means no row, and returning the same array means no change.
@@ -89,29 +89,30 @@ public final class MeetingData {
      * add further writes to the same atomic commit.
      */
     public CompletionStage<Boolean> change(BareJid room, Edit edit, Consumer<Change.Builder> more) {
-        return change(room, edit, more, 1);
+        return OptimisticUpdate.retry(
+                        number -> attempt(room, edit, more, number),
+                        Rooms.Result.CONFLICT::equals,
+                        () -> new ClusterUnavailableException("the meeting's data keeps changing; try again"))
+                .thenApply(Rooms.Result.APPLIED::equals);
     }
 
-    private CompletionStage<Boolean> change(BareJid room, Edit edit, Consumer<Change.Builder> more, int attempt) {
+    private CompletionStage<Rooms.Result> attempt(BareJid room, Edit edit, Consumer<Change.Builder> more, int number) {
         Row row = tables.get(table, room.toString());
         byte[] before = value(row);
         byte[] after = edit.of(before);
         if (after == before) {
-            return CompletableFuture.completedFuture(true);
+            return CompletableFuture.completedFuture(Rooms.Result.APPLIED);
         }
         if (!rooms.exists(room) || (after != null && after.length > MAX_BYTES)) {
-            return CompletableFuture.completedFuture(false);
+            return CompletableFuture.completedFuture(Rooms.Result.REFUSED);
         }
-        if (attempt == 1 && author != null && !quota.admit(author, length(after) - length(before))) {
-            return CompletableFuture.completedFuture(false);
+        if (number == 1 && author != null && !quota.admit(author, length(after) - length(before))) {
+            return CompletableFuture.completedFuture(Rooms.Result.REFUSED);
         }
         Change.Builder change = Change.of();
         write(change, room, row, after);
         more.accept(change);
-        return rooms.commit(change.build())
-                .thenCompose(result -> result != Rooms.Result.CONFLICT || attempt == MAX_ATTEMPTS
-                        ? CompletableFuture.completedFuture(result == Rooms.Result.APPLIED)
-                        : change(room, edit, more, attempt + 1));
+        return rooms.commit(change.build());
     }
 
     /**

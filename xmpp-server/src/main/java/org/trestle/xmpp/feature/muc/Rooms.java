@@ -8,9 +8,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
@@ -43,7 +45,6 @@ public final class Rooms {
      */
     public static final String TABLE_PREFIX = RoomStore.TABLE_PREFIX;
 
-    private static final int MAX_ATTEMPTS = 20;
     private static final Duration RETRY_DELAY = Duration.ofSeconds(3);
 
     /** The outcome of a change that another feature commits through {@link Rooms#commit(Change)}. */
@@ -226,13 +227,11 @@ public final class Rooms {
     /** Destroys a room and removes all occupants. {@code alternate} is the alternate room, if any. */
     public CompletionStage<Boolean> destroy(BareJid room, @Nullable String reason, @Nullable BareJid alternate) {
         Element notice = BatchedRoomDeleter.notice(reason, alternate);
-        return commit(
-                () -> {
-                    LiveRoom live = store.at(room);
-                    Room known = live.room();
-                    return known == null ? null : presenceHandler.destroy(live, known, notice);
-                },
-                1);
+        return commit(() -> {
+            LiveRoom live = store.at(room);
+            Room known = live.room();
+            return known == null ? null : presenceHandler.destroy(live, known, notice);
+        });
     }
 
     /**
@@ -273,18 +272,16 @@ public final class Rooms {
     }
 
     private CompletionStage<Boolean> change(BareJid room, Edit edit) {
-        return commit(
-                () -> {
-                    LiveRoom live = store.at(room);
-                    Room known = live.room();
-                    if (known == null) {
-                        return null;
-                    }
-                    Change.Builder change = Change.of();
-                    edit.make(live, known, change);
-                    return change.build();
-                },
-                1);
+        return commit(() -> {
+            LiveRoom live = store.at(room);
+            Room known = live.room();
+            if (known == null) {
+                return null;
+            }
+            Change.Builder change = Change.of();
+            edit.make(live, known, change);
+            return change.build();
+        });
     }
 
     private interface Decision {
@@ -293,15 +290,15 @@ public final class Rooms {
     }
 
     /** Computes the change from the current state and commits it. Retries after a conflict. */
-    private CompletionStage<Boolean> commit(Decision decision, int number) {
-        Change change = decision.decide();
-        if (change == null) {
-            return CompletableFuture.completedFuture(false);
-        }
-        return commit(change)
-                .thenCompose(result -> result != Result.CONFLICT || number == MAX_ATTEMPTS
-                        ? CompletableFuture.completedFuture(result == Result.APPLIED)
-                        : commit(decision, number + 1));
+    private CompletionStage<Boolean> commit(Decision decision) {
+        return OptimisticUpdate.retry(
+                        number -> {
+                            Change change = decision.decide();
+                            return change == null ? CompletableFuture.completedFuture(Result.REFUSED) : commit(change);
+                        },
+                        Result.CONFLICT::equals,
+                        () -> new ClusterUnavailableException("the room keeps changing; try again"))
+                .thenApply(Result.APPLIED::equals);
     }
 
     /**

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -20,6 +19,8 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.cluster.task.OptimisticUpdate.Plan;
 import org.trestle.xmpp.endpoint.ResumptionHooks;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.jid.BareJid;
@@ -36,7 +37,6 @@ public final class PushRegistrationStore {
 
     private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "push";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
-    private static final int MAX_ATTEMPTS = 10;
 
     private final Tables tables;
     private final CredentialRevocations revocations;
@@ -120,30 +120,28 @@ public final class PushRegistrationStore {
 
     private CompletionStage<Void> update(
             BareJid account, @Nullable ResumptionHooks session, UnaryOperator<List<PushRegistration>> edit) {
-        return queue.submit(account, () -> attempt(account.toString(), session, edit, 1));
+        return queue.submit(
+                account,
+                () -> OptimisticUpdate.commit(
+                                change -> session == null ? tables.commit(change) : session.commit(tables, change),
+                                () -> new Plan<>(change(account.toString(), edit), true),
+                                () -> new ClusterUnavailableException(
+                                        "other nodes keep changing the account's push registrations"))
+                        .thenAccept(updated -> {}));
     }
 
-    private CompletionStage<Void> attempt(
-            String key, @Nullable ResumptionHooks session, UnaryOperator<List<PushRegistration>> edit, int number) {
+    private @Nullable Change change(String key, UnaryOperator<List<PushRegistration>> edit) {
         Row row = tables.get(TABLE, key);
         List<PushRegistration> before = valid(row);
         List<PushRegistration> after = edit.apply(before);
         if (after.equals(before)) {
-            return CompletableFuture.completedFuture(null);
-        }
-        if (number > MAX_ATTEMPTS) {
-            return CompletableFuture.failedFuture(
-                    new ClusterUnavailableException("other nodes keep changing the account's push registrations"));
+            return null;
         }
         long version = row == null ? Change.ABSENT : row.version();
-        Change change = (after.isEmpty()
+        return (after.isEmpty()
                         ? Change.of().delete(TABLE, key, version)
                         : Change.of().put(TABLE, key, encode(after), version))
                 .build();
-        return (session == null ? tables.commit(change) : session.commit(tables, change))
-                .thenCompose(outcome -> outcome.applied()
-                        ? CompletableFuture.completedFuture(null)
-                        : attempt(key, session, edit, number + 1));
     }
 
     private static byte[] encode(List<PushRegistration> registrations) {

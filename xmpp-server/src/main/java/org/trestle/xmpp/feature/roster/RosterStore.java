@@ -1,15 +1,19 @@
 package org.trestle.xmpp.feature.roster;
 
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BinaryOperator;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
@@ -23,13 +27,12 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * conflict with a concurrent change, it is recomputed and retried, so no update is lost. Thread-safe.
  */
 final class RosterStore {
+    private static final Logger LOG = LoggerFactory.getLogger(RosterStore.class);
+
     /** The replicated table of rosters. Its rows are deleted with their accounts. */
     static final String TABLE = Accounts.DATA_TABLE_PREFIX + "rosters";
 
     private static final int CACHE_HEAP_PERCENT = 1;
-
-    /** The maximum number of attempts for a change. */
-    static final int MAX_ATTEMPTS = 50;
 
     /**
      * Computes a roster update from the current rosters of two parties: the account that requests the change, and its
@@ -118,12 +121,10 @@ final class RosterStore {
             BareJid acting, @Nullable BareJid other, Plan plan, Committer committer) {
         return actors.submit(
                 acting,
-                () -> contacts.submit(
-                        other == null ? acting : other, () -> attempt(acting, other, plan, committer, 1)));
+                () -> contacts.submit(other == null ? acting : other, () -> commit(acting, other, plan, committer)));
     }
 
-    private CompletionStage<RosterUpdate> attempt(
-            BareJid acting, @Nullable BareJid other, Plan plan, Committer committer, int number) {
+    private OptimisticUpdate.Plan<RosterUpdate> attempt(BareJid acting, @Nullable BareJid other, Plan plan) {
         Row actingRow = tables.get(TABLE, acting.toString());
         Row otherRow = other == null ? null : tables.get(TABLE, other.toString());
         VersionedRoster decoded = actingRow == null ? NONE : decoded(acting, actingRow);
@@ -133,7 +134,7 @@ final class RosterStore {
         }
         RosterUpdate draft = plan.draft(decoded.roster.withoutNotices(), others.roster.withoutNotices());
         if (draft.refusal() != null) {
-            return CompletableFuture.completedFuture(draft);
+            return new OptimisticUpdate.Plan<>(null, draft);
         }
         Write one = write(acting, decoded, draft.acting());
         Write two = other == null ? null : write(other, others, draft.other());
@@ -146,9 +147,7 @@ final class RosterStore {
         add(change, order.apply(one, two));
         add(change, order.apply(two, one));
         Change built = change.build();
-        return built.ops().isEmpty()
-                ? CompletableFuture.completedFuture(draft)
-                : commit(committer, built, draft, () -> attempt(acting, other, plan, committer, number + 1), number);
+        return new OptimisticUpdate.Plan<>(built.ops().isEmpty() ? null : built, draft);
     }
 
     /**
@@ -206,31 +205,31 @@ final class RosterStore {
                 "a roster holds at most " + limitText + ": add fewer contacts, or remove some");
     }
 
-    private interface Retry {
-        CompletionStage<RosterUpdate> attempt();
-    }
-
     private CompletionStage<RosterUpdate> commit(
-            Committer committer, Change change, RosterUpdate draft, Retry retry, int number) {
-        meters.change();
-        return committer
-                .commit(change)
-                .handle((outcome, failed) -> {
-                    if (failed == null && outcome.applied()) {
-                        return CompletableFuture.completedStage(draft);
-                    }
-                    if (failed == null && number < MAX_ATTEMPTS) {
-                        meters.conflict();
-                        return retry.attempt();
+            BareJid acting, @Nullable BareJid other, Plan plan, Committer committer) {
+        return OptimisticUpdate.commit(
+                        change -> {
+                            meters.change();
+                            return committer.commit(change).thenApply(outcome -> {
+                                if (!outcome.applied()) {
+                                    meters.conflict();
+                                }
+                                return outcome;
+                            });
+                        },
+                        () -> attempt(acting, other, plan),
+                        () -> new ClusterUnavailableException("the roster keeps changing"))
+                .exceptionally(failed -> {
+                    if (FailureCauses.cause(failed) instanceof RuntimeException internalError) {
+                        LOG.error("a roster change failed: internal error", internalError);
                     }
                     meters.failure();
-                    return refused(CommitFailureStanzaErrors.error(
+                    return RosterUpdate.refused(CommitFailureStanzaErrors.error(
                             failed, "the cluster did not commit this change; try again"));
-                })
-                .thenCompose(it -> it);
+                });
     }
 
-    private static CompletionStage<RosterUpdate> refused(StanzaError error) {
-        return CompletableFuture.completedStage(RosterUpdate.refused(error));
+    private static OptimisticUpdate.Plan<RosterUpdate> refused(StanzaError error) {
+        return new OptimisticUpdate.Plan<>(null, RosterUpdate.refused(error));
     }
 }

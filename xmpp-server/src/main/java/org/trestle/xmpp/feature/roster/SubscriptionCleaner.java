@@ -13,6 +13,8 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.cluster.task.OptimisticUpdate.Plan;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
@@ -20,7 +22,6 @@ import org.trestle.xmpp.stanza.Presence;
  * users. The roster items themselves remain, because they belong to these users.
  */
 public record SubscriptionCleaner(Tables tables, Executor executor) {
-    private static final int MAX_CONFLICTS = 50;
 
     /**
      * For up to this many deleted names, a roster row is searched for the names as raw bytes before it is decoded. For
@@ -45,7 +46,7 @@ public record SubscriptionCleaner(Tables tables, Executor executor) {
             boolean candidate =
                     names.size() > MAX_SEARCHED_NAMES || encoded.stream().anyMatch(octets(row.value())::contains);
             if (candidate && cleaned(row, deleted) != null) {
-                steps = steps.thenComposeAsync(done -> clean(row.key(), deleted, 0), executor);
+                steps = steps.thenComposeAsync(done -> clean(row.key(), deleted), executor);
             }
         }
         return steps;
@@ -55,20 +56,28 @@ public record SubscriptionCleaner(Tables tables, Executor executor) {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 
-    private CompletionStage<Void> clean(String account, Predicate<String> deleted, int conflicts) {
+    /** Cancels the subscriptions with one deleted contact per commit, until none is left. */
+    private CompletionStage<Void> clean(String account, Predicate<String> deleted) {
+        return OptimisticUpdate.commit(
+                        change -> tables.commit(change).thenApplyAsync(outcome -> outcome, executor),
+                        () -> plan(account, deleted),
+                        () -> new ClusterUnavailableException(
+                                "the roster of " + account + " changes too often to be updated; try again"))
+                .thenComposeAsync(
+                        changed -> changed ? clean(account, deleted) : CompletableFuture.completedFuture(null),
+                        executor);
+    }
+
+    private Plan<Boolean> plan(String account, Predicate<String> deleted) {
         Row row = tables.get(RosterStore.TABLE, account);
         Roster cleaned = row == null ? null : cleaned(row, deleted);
-        if (row == null || cleaned == null) {
-            return CompletableFuture.completedFuture(null);
-        }
-        if (conflicts > MAX_CONFLICTS) {
-            return CompletableFuture.failedFuture(new ClusterUnavailableException(
-                    "the roster of " + account + " changes too often to be updated; try again"));
-        }
-        return tables.commit(Change.of()
-                        .put(RosterStore.TABLE, account, RosterCodec.encode(cleaned), row.version())
-                        .build())
-                .thenComposeAsync(outcome -> clean(account, deleted, outcome.applied() ? 0 : conflicts + 1), executor);
+        return row == null || cleaned == null
+                ? new Plan<>(null, false)
+                : new Plan<>(
+                        Change.of()
+                                .put(RosterStore.TABLE, account, RosterCodec.encode(cleaned), row.version())
+                                .build(),
+                        true);
     }
 
     /**

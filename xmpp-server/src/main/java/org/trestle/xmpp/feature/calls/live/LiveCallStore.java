@@ -8,7 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -20,6 +20,8 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.cluster.task.OptimisticUpdate.Plan;
 import org.trestle.xmpp.feature.calls.space.MeetingSpaceException;
 import org.trestle.xmpp.feature.calls.space.RandomIds;
 
@@ -33,7 +35,6 @@ public final class LiveCallStore {
     public static final Duration EMPTY_TIMEOUT = Duration.ofSeconds(30);
 
     private static final String TABLE = "calls";
-    private static final int MAX_ATTEMPTS = 20;
 
     /**
      * Admitting someone to an empty call restarts its {@link #EMPTY_TIMEOUT}. To limit the number of commits, this
@@ -86,7 +87,7 @@ public final class LiveCallStore {
      * with {@link ErrorCategory#BUSY} if no bridge can host the call. The caller must have checked that the space exists.
      */
     public CompletionStage<LiveCall> start(String space) {
-        return write(space, 1, call -> {
+        return write(space, call -> {
                     Instant now = clock.instant();
                     return call == null
                             ? new LiveCall(
@@ -146,8 +147,7 @@ public final class LiveCallStore {
 
     /** Applies a function to the current row of a call. Fails with {@link ErrorCategory#MISSING} if the call has ended. */
     public CompletionStage<LiveCall> update(LiveCall call, UnaryOperator<LiveCall> change) {
-        return write(call.space(), 1, current -> change.apply(same(call, current)))
-                .thenApply(Objects::requireNonNull);
+        return write(call.space(), current -> change.apply(same(call, current))).thenApply(Objects::requireNonNull);
     }
 
     /** Ends a call. Fails with {@link ErrorCategory#MISSING} if it has already ended. */
@@ -165,7 +165,7 @@ public final class LiveCallStore {
     }
 
     private CompletionStage<Void> endIf(LiveCall call, Predicate<LiveCall> condition) {
-        return write(call.space(), 1, current -> condition.test(same(call, current)) ? null : current)
+        return write(call.space(), current -> condition.test(same(call, current)) ? null : current)
                 .thenAccept(remaining -> {});
     }
 
@@ -181,30 +181,26 @@ public final class LiveCallStore {
      * result of {@code change} means that the space has no call.
      */
     private CompletionStage<@Nullable LiveCall> write(
-            String space, int attempt, Function<@Nullable LiveCall, @Nullable LiveCall> change) {
+            String space, Function<@Nullable LiveCall, @Nullable LiveCall> change) {
+        return OptimisticUpdate.commit(
+                        tables::commit,
+                        () -> plan(space, change),
+                        () -> new MeetingSpaceException(
+                                ErrorCategory.BUSY, "the call was changed concurrently; try again"))
+                .thenApply(call -> call.orElse(null));
+    }
+
+    private Plan<Optional<LiveCall>> plan(String space, Function<@Nullable LiveCall, @Nullable LiveCall> change) {
         Row row = tables.get(TABLE, space);
         LiveCall before = row == null ? null : LiveCall.decode(row.value());
-        LiveCall after;
-        try {
-            after = change.apply(before);
-        } catch (MeetingSpaceException refused) {
-            return CompletableFuture.failedFuture(refused);
-        }
+        LiveCall after = change.apply(before);
         if (Objects.equals(before, after)) {
-            return CompletableFuture.completedFuture(after);
+            return new Plan<>(null, Optional.ofNullable(after));
         }
         long version = row == null ? Change.ABSENT : row.version();
         Change.Builder write = after == null
                 ? Change.of().delete(TABLE, space, version)
                 : Change.of().put(TABLE, space, after.encode(), version);
-        return tables.commit(write.build()).thenCompose(outcome -> {
-            if (outcome.applied()) {
-                return CompletableFuture.completedFuture(after);
-            }
-            return attempt < MAX_ATTEMPTS
-                    ? write(space, attempt + 1, change)
-                    : CompletableFuture.failedFuture(new MeetingSpaceException(
-                            ErrorCategory.BUSY, "the call was changed concurrently; try again"));
-        });
+        return new Plan<>(write.build(), Optional.ofNullable(after));
     }
 }

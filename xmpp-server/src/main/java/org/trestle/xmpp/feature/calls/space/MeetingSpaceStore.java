@@ -12,7 +12,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +23,8 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.cluster.task.OptimisticUpdate.Plan;
 
 /**
  * Stores the spaces (permanent call addresses) of the cluster. Each call ID and URI has an index row that is written
@@ -38,7 +39,6 @@ public final class MeetingSpaceStore {
     private static final String INDEX = "space-addresses";
     private static final String USERS = "users";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
-    private static final int MAX_ATTEMPTS = 10;
     private static final int SECRET_BYTES = 16;
     private static final int CALL_ID_DIGITS = 9;
 
@@ -126,7 +126,7 @@ public final class MeetingSpaceStore {
     }
 
     CompletionStage<MeetingSpace> add(Map<MeetingSpaceField, String> values, Generate generate, Guard guard) {
-        return retrying(1, () -> {
+        return update(() -> {
             if (tables.image().size(TABLE) >= MAX_SPACES) {
                 throw new MeetingSpaceException(
                         ErrorCategory.CONFLICT,
@@ -143,7 +143,7 @@ public final class MeetingSpaceStore {
 
     CompletionStage<MeetingSpace> change(
             String id, Map<MeetingSpaceField, String> changes, Generate generate, Guard guard) {
-        return retrying(1, () -> {
+        return update(() -> {
             Row row = existing(id);
             return write(readable(row), row.version(), changes, generate, guard);
         });
@@ -155,15 +155,15 @@ public final class MeetingSpaceStore {
     }
 
     CompletionStage<MeetingSpace> delete(String id, Guard guard) {
-        return retrying(1, () -> deletion(existing(id), guard));
+        return update(() -> deletion(existing(id), guard));
     }
 
-    private static Write deletion(Row row, Guard guard) {
+    private static Plan<MeetingSpace> deletion(Row row, Guard guard) {
         MeetingSpace space = readable(row);
         Change.Builder change = Change.of().delete(TABLE, space.id(), row.version());
         guard.check(space, change);
         indexKeys(space).keySet().forEach(key -> change.delete(INDEX, key));
-        return new Write(space, change.build());
+        return new Plan<>(change.build(), space);
     }
 
     /**
@@ -175,7 +175,7 @@ public final class MeetingSpaceStore {
         tables.batch(() -> {
             for (MeetingSpace listed : list()) {
                 if (hasDeletedOwner(listed, deleted)) {
-                    changes.add(retrying(1, () -> {
+                    changes.add(update(() -> {
                                 Row row = existing(listed.id());
                                 MeetingSpace space = readable(row);
                                 if (hasDeletedOwner(space, deleted) && space.get(MeetingSpaceField.PERSONAL) != null) {
@@ -198,27 +198,14 @@ public final class MeetingSpaceStore {
         return owner != null && deleted.test(owner);
     }
 
-    private record Write(MeetingSpace result, Change change) {}
-
-    private CompletionStage<MeetingSpace> retrying(int attempt, Supplier<Write> prepare) {
-        Write write;
-        try {
-            write = prepare.get();
-        } catch (MeetingSpaceException refused) {
-            return CompletableFuture.failedFuture(refused);
-        }
-        return tables.commit(write.change()).thenCompose(outcome -> {
-            if (outcome.applied()) {
-                return CompletableFuture.completedFuture(write.result());
-            }
-            return attempt < MAX_ATTEMPTS
-                    ? retrying(attempt + 1, prepare)
-                    : CompletableFuture.failedFuture(new MeetingSpaceException(
-                            ErrorCategory.BUSY, "the space was changed concurrently; try again"));
-        });
+    private CompletionStage<MeetingSpace> update(OptimisticUpdate.Planner<MeetingSpace> planner) {
+        return OptimisticUpdate.commit(
+                tables::commit,
+                planner,
+                () -> new MeetingSpaceException(ErrorCategory.BUSY, "the space was changed concurrently; try again"));
     }
 
-    private Write write(
+    private Plan<MeetingSpace> write(
             MeetingSpace before, long version, Map<MeetingSpaceField, String> changes, Generate generate, Guard guard) {
         Change.Builder change = Change.of();
         guard.check(before, change);
@@ -257,7 +244,7 @@ public final class MeetingSpaceStore {
         MeetingSpace after = new MeetingSpace(before.id(), values);
         change.put(TABLE, after.id(), encode(after), version);
         updateIndex(change, before, after);
-        return new Write(after, change.build());
+        return new Plan<>(change.build(), after);
     }
 
     private void updateIndex(Change.Builder change, MeetingSpace before, MeetingSpace after) {

@@ -9,8 +9,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.batch.CommitBatcher;
@@ -28,8 +32,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * other. All methods are called on the sender's event loop.
  */
 public final class RoomCommitter {
-    /** A request is refused after this many consecutive conflicts. */
-    private static final int MAX_ATTEMPTS = 20;
+    private static final Logger LOG = LoggerFactory.getLogger(RoomCommitter.class);
 
     /**
      * Reading from a sender is paused if its message arrives while this node has more than this many uncommitted room
@@ -123,7 +126,7 @@ public final class RoomCommitter {
 
     private void attemptNow(
             Stanza stanza, Endpoint sender, Decision decision, Runnable done, CompletableFuture<Void> completed) {
-        attempt(stanza, sender, decision, done, completed, 1);
+        attempt(stanza, sender, decision, done, completed, false);
     }
 
     /**
@@ -134,54 +137,71 @@ public final class RoomCommitter {
             Stanza stanza, Endpoint sender, Decision decision, Runnable done, CompletableFuture<Void> completed) {
         log.catchUp()
                 .whenComplete((caughtUp, failed) ->
-                        sender.runLater(() -> attempt(stanza, sender, decision, done, completed, 2)));
+                        sender.runLater(() -> attempt(stanza, sender, decision, done, completed, true)));
     }
 
+    /** @param caughtUp whether this node has caught up with the log since the request arrived */
     private void attempt(
             Stanza stanza,
             Endpoint sender,
             Decision decision,
             Runnable done,
             CompletableFuture<Void> completed,
-            int number) {
+            boolean caughtUp) {
+        OptimisticUpdate.retry(
+                        number -> attemptOnce(stanza, sender, decision, done, completed, caughtUp || number > 1),
+                        conflict -> conflict,
+                        () -> new RoomException(
+                                Condition.RESOURCE_CONSTRAINT, "too many concurrent changes to this room; try again"))
+                .whenComplete((finished, failed) -> {
+                    if (failed != null) {
+                        Throwable cause = FailureCauses.cause(failed);
+                        if (cause instanceof RuntimeException) {
+                            LOG.error("a room change failed: internal error", cause);
+                        }
+                        refuse(
+                                stanza,
+                                sender,
+                                cause instanceof RoomException refused
+                                        ? refused
+                                        : new RoomException(CommitFailureStanzaErrors.error(
+                                                failed, "the cluster did not answer; try again")));
+                        completed.complete(null);
+                    }
+                });
+    }
+
+    /** Completes on the sender's event loop, with true after a conflict. */
+    private CompletionStage<Boolean> attemptOnce(
+            Stanza stanza,
+            Endpoint sender,
+            Decision decision,
+            Runnable done,
+            CompletableFuture<Void> completed,
+            boolean caughtUp) {
         CompletionStage<Tables.Outcome> written;
         batcher.flush(sender.loop());
         try {
             written = write(sender, decision, change -> log.append(change, sender));
         } catch (RoomException refused) {
-            if (number == 1) {
-                catchUp(stanza, sender, decision, done, completed);
-                return;
+            if (caughtUp) {
+                return CompletableFuture.failedFuture(refused);
             }
-            refuse(stanza, sender, refused);
-            completed.complete(null);
-            return;
+            catchUp(stanza, sender, decision, done, completed);
+            return CompletableFuture.completedFuture(false);
         }
         if (written == null) {
             done.run();
-            return;
+            return CompletableFuture.completedFuture(false);
         }
-        written.whenComplete((outcome, failed) -> sender.runLater(() -> {
-            if (failed != null) {
-                refuse(
-                        stanza,
-                        sender,
-                        new RoomException(
-                                CommitFailureStanzaErrors.error(failed, "the cluster did not answer; try again")));
-                completed.complete(null);
-            } else if (outcome.applied()) {
-                done.run();
-            } else if (number < MAX_ATTEMPTS) {
-                attempt(stanza, sender, decision, done, completed, number + 1);
-            } else {
-                refuse(
-                        stanza,
-                        sender,
-                        new RoomException(
-                                Condition.RESOURCE_CONSTRAINT, "too many concurrent changes to this room; try again"));
-                completed.complete(null);
-            }
-        }));
+        return written.whenCompleteAsync(
+                        (outcome, failed) -> {
+                            if (failed == null && outcome.applied()) {
+                                done.run();
+                            }
+                        },
+                        sender::runLater)
+                .thenApply(outcome -> !outcome.applied());
     }
 
     /** Computes and submits the change. Returns null if nothing changes. */

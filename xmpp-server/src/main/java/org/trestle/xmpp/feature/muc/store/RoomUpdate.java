@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -14,6 +15,8 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.cluster.task.OptimisticUpdate.Plan;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.ReplicatedRoomEventBatch;
@@ -30,7 +33,6 @@ import org.trestle.xmpp.feature.muc.model.RoomEventSourceStanza;
  * only the replicated tables, so it also works on a node where XMPP is disabled.
  */
 public final class RoomUpdate {
-    private static final int MAX_CONFLICTS = 50;
 
     /**
      * The maximum estimated size of one log entry. The first entry updates the room and as many occupants as fit; the
@@ -49,8 +51,6 @@ public final class RoomUpdate {
 
     /** The state that the room had before the edit. This field is null until the edit has been committed. */
     private @Nullable Room original;
-
-    private int conflicts;
 
     private RoomUpdate(Tables tables, Executor executor, String address, UnaryOperator<Room> edit) {
         this.tables = tables;
@@ -87,10 +87,29 @@ public final class RoomUpdate {
                 was.historyLength()));
     }
 
+    /** What one log entry has done: the room before the edit, and the sessions whose occupants it has updated. */
+    private record Progress(Room before, List<String> sessions) {}
+
     private CompletionStage<Void> step() {
+        return OptimisticUpdate.commit(
+                        change -> tables.commit(change).thenApplyAsync(outcome -> outcome, executor),
+                        this::plan,
+                        () -> new ClusterUnavailableException(
+                                "the room " + address + " changes too often to be updated; try again"))
+                .thenCompose(progress -> {
+                    if (progress.isEmpty()) {
+                        return CompletableFuture.completedFuture(null);
+                    }
+                    original = progress.get().before();
+                    updatedSessions.addAll(progress.get().sessions());
+                    return step();
+                });
+    }
+
+    private Plan<Optional<Progress>> plan() {
         Row row = tables.get(RoomStore.ROOMS, address);
         if (row == null) {
-            return CompletableFuture.completedFuture(null);
+            return new Plan<>(null, Optional.empty());
         }
         Room current = Room.decode(row);
         Room before = original == null ? current : original;
@@ -109,7 +128,7 @@ public final class RoomUpdate {
         }
         List<String> sessions = updateOccupants(change, events, occupants, before, after, edited ? encoded.length : 0);
         if (!edited && sessions.isEmpty()) {
-            return CompletableFuture.completedFuture(null);
+            return new Plan<>(null, Optional.empty());
         }
         if (!occupants.isEmpty()) {
             announceConfiguration(events, current, after);
@@ -118,19 +137,7 @@ public final class RoomUpdate {
                     address + "/" + RoomStore.TRANSIENT_SUFFIX,
                     new ReplicatedRoomEventBatch(events, RoomEventSourceStanza.NONE).encode());
         }
-        return tables.commit(change.build())
-                .thenComposeAsync(
-                        outcome -> {
-                            if (outcome.applied()) {
-                                original = before;
-                                updatedSessions.addAll(sessions);
-                            } else if (++conflicts > MAX_CONFLICTS) {
-                                return CompletableFuture.failedFuture(new ClusterUnavailableException(
-                                        "the room " + address + " changes too often to be updated; try again"));
-                            }
-                            return step();
-                        },
-                        executor);
+        return new Plan<>(change.build(), Optional.of(new Progress(before, sessions)));
     }
 
     /**

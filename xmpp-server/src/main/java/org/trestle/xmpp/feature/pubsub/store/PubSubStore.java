@@ -6,12 +6,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.KeyValueQuery;
 import org.trestle.store.Store;
@@ -30,7 +30,6 @@ import org.trestle.xmpp.stanza.StanzaErrorException;
  * retried if the data changes between two of its reads. Thread-safe.
  */
 public final class PubSubStore {
-    private static final int MAX_ATTEMPTS = 50;
 
     /** The result of a transaction that has been committed, and the events to send. */
     public record Committed<T>(T result, List<PubSubEvent> events) {}
@@ -71,29 +70,21 @@ public final class PubSubStore {
             @Nullable Endpoint sender,
             Executor executor,
             AccountPubSubTransaction.Work<T> work) {
-        return attempt(requester, reader -> new Execution<>(reader, account, sender, executor, work), 1);
+        // Each attempt discards the records that the previous one has read, so it is charged separately.
+        return OptimisticUpdate.retry(
+                        number -> store.readFor(
+                                requester, reader -> new Execution<>(reader, account, sender, executor, work).start()),
+                        Optional::isEmpty,
+                        () -> new StanzaErrorException(
+                                Condition.RESOURCE_CONSTRAINT,
+                                "the account's data is being changed by too many requests at once; try again"))
+                .thenApply(Optional::orElseThrow);
     }
 
     /** Runs a transaction for the server itself or for an operator. */
     public <T> CompletionStage<Committed<T>> run(
             BareJid account, @Nullable Endpoint sender, Executor executor, AccountPubSubTransaction.Work<T> work) {
         return run(StoreRequester.SERVER, account, sender, executor, work);
-    }
-
-    /** Each attempt discards the records that the previous one has read, so it is charged separately. */
-    private <T> CompletionStage<Committed<T>> attempt(
-            StoreRequester requester, Function<StoreReader, Execution<T>> executions, int number) {
-        return store.readFor(requester, reader -> executions.apply(reader).start())
-                .thenCompose(committed -> {
-                    if (committed.isPresent()) {
-                        return CompletableFuture.completedFuture(committed.get());
-                    }
-                    return number < MAX_ATTEMPTS
-                            ? attempt(requester, executions, number + 1)
-                            : CompletableFuture.failedFuture(new StanzaErrorException(
-                                    Condition.RESOURCE_CONSTRAINT,
-                                    "the account's data is being changed by too many requests at once; try again"));
-                });
     }
 
     /** One attempt of a transaction, with its reads. Its steps run one after another. */
