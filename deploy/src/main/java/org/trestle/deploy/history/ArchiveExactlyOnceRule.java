@@ -89,7 +89,7 @@ final class ArchiveExactlyOnceRule extends HistoryRule {
             acknowledged.forEach((message, event) -> {
                 boolean belongs =
                         message.to().equals(owner) || (message.from().equals(owner) && !rooms.contains(message.to()));
-                if (belongs && !returned.contains(message) && !byMessage.containsKey(message)) {
+                if (belongs && message.isArchived() && !returned.contains(message) && !byMessage.containsKey(message)) {
                     reportViolation(message + " was acknowledged, and is not in the archive of " + owner, event);
                 }
             });
@@ -120,7 +120,7 @@ final class ArchiveExactlyOnceRule extends HistoryRule {
         Map<String, HistoryEvent> previous = new HashMap<>();
         for (HistoryEvent delivery : deliveries) {
             MessageKey message = MessageKey.of(delivery);
-            if (!message.to().equals(owner)) {
+            if (!message.to().equals(owner) || !message.isArchived()) {
                 continue;
             }
             HistoryEvent record = byMessage.get(message);

@@ -107,6 +107,9 @@ public record HistoryEvent(long line, long micros, String actor, String node, Ev
 
     public static final String NO_NODE = "-";
 
+    /** The prefix of the number of a stanza that no archive keeps. */
+    public static final String UNARCHIVED = "unarchived-";
+
     /** Returns the argument at this index. */
     public String argument(int index) {
         return arguments.get(index);

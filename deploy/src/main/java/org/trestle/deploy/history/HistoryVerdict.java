@@ -48,8 +48,19 @@ public final class HistoryVerdict {
         return verdict.end();
     }
 
+    /** Checks the events of a history that was recorded in memory. */
+    public static HistoryVerdict of(List<HistoryEvent> history) {
+        HistoryVerdict verdict = new HistoryVerdict();
+        history.forEach(verdict::accept);
+        return verdict.end();
+    }
+
     private void accept(String text) {
-        HistoryEvent event = HistoryEvent.parse(++lines, text);
+        accept(HistoryEvent.parse(lines + 1, text));
+    }
+
+    private void accept(HistoryEvent event) {
+        lines++;
         failures.accept(event);
         tally.accept(event);
         rules.forEach(rule -> rule.accept(event));
@@ -63,6 +74,14 @@ public final class HistoryVerdict {
     /** Returns whether the history violates no rule. */
     public boolean holds() {
         return rules.stream().allMatch(rule -> rule.count() == 0);
+    }
+
+    /** Returns one line for each violation, with its rule and the events that demonstrate it. */
+    public List<String> violations() {
+        return rules.stream()
+                .flatMap(rule -> rule.violations().stream()
+                        .map(violation -> rule.description() + ": " + violation.reason() + " " + violation.lines()))
+                .toList();
     }
 
     List<HistoryRule> rules() {

@@ -14,6 +14,10 @@ record MessageKey(String from, String to, String number) {
         };
     }
 
+    boolean isArchived() {
+        return !number.startsWith(HistoryEvent.UNARCHIVED);
+    }
+
     @Override
     public String toString() {
         return number + " from " + from + " to " + to;

@@ -1,0 +1,305 @@
+package org.trestle.cluster.node;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.EventLoop;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterListener;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.CommittedStoreWriteSink;
+import org.trestle.cluster.api.DiskCondition;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.StandbyAssignment;
+import org.trestle.cluster.api.StateFingerprint;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.bus.PeerTransportNodeBus;
+import org.trestle.cluster.bus.UnacknowledgedFrameStore;
+import org.trestle.cluster.liveness.DiskStallHandler;
+import org.trestle.cluster.liveness.LeaseTiming;
+import org.trestle.cluster.liveness.Liveness;
+import org.trestle.cluster.log.LogStatus;
+import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.log.ReplicatedLogFactory;
+import org.trestle.cluster.sim.MemoryEngine;
+import org.trestle.cluster.sim.OrderedLog;
+import org.trestle.cluster.state.ApplyBarrier;
+import org.trestle.cluster.state.ClusterState;
+import org.trestle.cluster.state.MemberCommandSubmitter;
+import org.trestle.cluster.state.MemberRecord;
+import org.trestle.cluster.state.MemberStatusListener;
+import org.trestle.cluster.state.StandbySelector;
+import org.trestle.cluster.state.StateMachineSessionDirectory;
+import org.trestle.cluster.state.StateMachineTables;
+import org.trestle.cluster.time.Timers;
+import org.trestle.cluster.transport.PeerTransport;
+import org.trestle.cluster.transport.SuspendableTransport;
+
+/**
+ * A cluster member for simulations, with the real state machine, failure detection, bus and RPC on the in-memory engine.
+ * It is assembled as in {@link LocalClusterMember}, without certificates and without the procedures to join and leave.
+ */
+public final class SimulatedMember implements Cluster {
+    /** The engine retries a command indefinitely, and {@link OrderedLog} applies the timeout. */
+    private static final LogTuning ENGINE_TUNING = new LogTuning(
+            LogTuning.LAN.election(),
+            LogTuning.LAN.heartbeatInterval(),
+            Duration.ofMillis(250),
+            Duration.ofHours(1),
+            1 << 26);
+
+    private static final long STATE_LIMIT_BYTES = 1 << 28;
+
+    /**
+     * The process in which a member runs.
+     *
+     * @param raft the transport of the log
+     * @param level the feature level that the member announces, or 0 for that of this release
+     */
+    public record Environment(
+            MemberRecord record,
+            PeerTransport transport,
+            PeerTransport raft,
+            EventLoop loop,
+            EventLoop control,
+            Executor files,
+            Timers timers,
+            MeterRegistry metrics,
+            int level) {}
+
+    private final Environment environment;
+    private final ClusterState state = new ClusterState();
+    private final DelegatingRpc rpc = new DelegatingRpc();
+    private final ClusterListeners listeners = new ClusterListeners();
+    private final NodeAvailabilityTracker serving;
+    private final Tables tables;
+    private final ClusterSessionDirectory directory;
+    private final StandbySelector standbys;
+    private final OrderedLog log;
+    private final Liveness liveness;
+    private final DiskStallHandler diskStalls;
+    private final PeerTransportNodeBus bus;
+    private final UnacknowledgedFrameStore held;
+    private boolean raftSuspended;
+
+    /** Opens the member's log. Must be called on its control thread. */
+    public SimulatedMember(
+            Environment environment,
+            MemoryEngine engine,
+            ReplicatedLogFactory.Start start,
+            CommittedStoreWriteSink records) {
+        this.environment = environment;
+        PeerTransport transport = environment.transport;
+        Timers controlTimers = environment.timers.on(environment.control);
+        Path data = Path.of("simulated", self().value());
+        state.recordSink(records);
+        serving = new NodeAvailabilityTracker(environment.loop);
+        ApplyBarrier barrier = new Barrier();
+        StateMachineTables allTables = new StateMachineTables(state, this::log, barrier);
+        tables = allTables.declaredOnly();
+        directory = new StateMachineSessionDirectory(state, this::log, this::self, barrier);
+        standbys = new StandbySelector(state, allTables, this::self);
+        PeerTransport raft = new SuspendableTransport(environment.raft, () -> raftSuspended);
+        log = new OrderedLog(
+                engine.open(self(), data, start, raft, state, ENGINE_TUNING, controlTimers)
+                        .toCompletableFuture()
+                        .join(),
+                controlTimers,
+                environment.control,
+                LogTuning.LAN.submit());
+        RaftMemberEpochView members = new RaftMemberEpochView(self(), log, state);
+        NodeUpAnnouncer announcer = new NodeUpAnnouncer(
+                new MemberCommandSubmitter(this::log), allTables, this::memberRows, state::level, environment.record);
+        liveness = Liveness.start(
+                transport.control(),
+                log,
+                members,
+                announcer,
+                LeaseTiming.LAN,
+                controlTimers,
+                environment.control,
+                environment.loop);
+        diskStalls =
+                new DiskStallHandler(transport.control(), log, liveness, environment.timers, on -> raftSuspended = on);
+        bus = new PeerTransportNodeBus(
+                transport,
+                members,
+                () -> liveness.serving() ? liveness.epoch() : 0,
+                state::appliedIndex,
+                environment.timers,
+                environment.metrics);
+        held = new UnacknowledgedFrameStore(data);
+        bus.resume(held, environment.files);
+        rpc.follow(transport);
+        liveness.onServing(serving::set);
+        liveness.onServing(now -> bus.checkEpochs());
+        MemberEventReporter reporter =
+                new MemberEventReporter(self(), environment.record.name(), state, liveness, diskStalls, listeners);
+        liveness.onServing(reporter::serving);
+        state.onNodes(reporter);
+        state.onNodes(new MemberStatusListener() {
+            @Override
+            public void up(MemberRecord member, long epoch) {
+                bus.checkEpochs();
+            }
+
+            @Override
+            public void lost(MemberRecord member, long index) {
+                bus.checkEpochs();
+            }
+        });
+    }
+
+    private @Nullable Change memberRows() {
+        if (environment.level == 0) {
+            return state.memberRowsChange(self(), STATE_LIMIT_BYTES);
+        }
+        byte[] level = Integer.toString(environment.level).getBytes(StandardCharsets.US_ASCII);
+        return tables.get("cluster", "level/" + self()) != null
+                ? null
+                : Change.of().put("cluster", "level/" + self(), level).build();
+    }
+
+    private final class Barrier implements ApplyBarrier {
+        @Override
+        public CompletionStage<Void> awaitAppliedEverywhere(long index) {
+            return liveness.awaitAppliedEverywhere(index);
+        }
+
+        @Override
+        public CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
+            return liveness.awaitAppliedEverywhere(index, owner);
+        }
+
+        @Override
+        public CompletionStage<Void> awaitAppliedEverywhere(long index, Predicate<NodeId> evenIfSlow) {
+            return liveness.awaitAppliedEverywhere(index, evenIfSlow);
+        }
+    }
+
+    public OrderedLog log() {
+        return log;
+    }
+
+    public ClusterState state() {
+        return state;
+    }
+
+    /** Reports the condition of the disk, as its watchdog does twice a second. */
+    public void diskCondition(DiskCondition condition) {
+        environment.control.execute(() -> diskStalls.update(condition, Path.of("simulated")));
+    }
+
+    /** Stops the member gracefully. */
+    public CompletionStage<Void> close() {
+        return bus.settled(Duration.ofSeconds(1))
+                .thenComposeAsync(
+                        settled -> {
+                            environment.loop.execute(() -> serving.set(false));
+                            liveness.close();
+                            rpc.follow(null);
+                            return log.close().thenCompose(closed -> bus.close(held, environment.files));
+                        },
+                        environment.loop);
+    }
+
+    @Override
+    public ClusterStatus status() {
+        LogStatus status = log.status();
+        List<ClusterStatus.Peer> peers = new ArrayList<>();
+        for (MemberRecord member : state.members()) {
+            boolean isSelf = member.id().equals(self());
+            peers.add(new ClusterStatus.Peer(
+                    member.id(),
+                    member.name(),
+                    member.cluster(),
+                    member.client(),
+                    true,
+                    isSelf ? !isWithdrawn() : liveness.up(member.id()),
+                    isSelf ? Duration.ZERO : liveness.sinceHeard(member.id()),
+                    diskStalls.isStalled(member.id())));
+        }
+        NodeRole role = !serving() ? NodeRole.NO_QUORUM : status.leading() ? NodeRole.LEADER : NodeRole.FOLLOWER;
+        return new ClusterStatus(
+                self(), true, role, status.term(), status.leader(), null, null, status.commitIndex(), peers);
+    }
+
+    @Override
+    public NodeId self() {
+        return environment.record.id();
+    }
+
+    @Override
+    public Tables tables() {
+        return tables;
+    }
+
+    @Override
+    public ClusterSessionDirectory directory() {
+        return directory;
+    }
+
+    @Override
+    public NodeBus bus() {
+        return bus;
+    }
+
+    @Override
+    public NodeRpc rpc() {
+        return rpc;
+    }
+
+    @Override
+    public ListenerRegistration observe(ClusterListener listener) {
+        return listeners.add(listener);
+    }
+
+    @Override
+    public StandbyAssignment standbys() {
+        return standbys;
+    }
+
+    @Override
+    public int level() {
+        return state.level();
+    }
+
+    @Override
+    public StateFingerprint fingerprint() {
+        return state.fingerprint();
+    }
+
+    @Override
+    public boolean serving() {
+        return serving.serving();
+    }
+
+    @Override
+    public boolean hasValidLease() {
+        return liveness.serving();
+    }
+
+    @Override
+    public boolean isWithdrawn() {
+        return liveness.isWithdrawn();
+    }
+
+    @Override
+    public ListenerRegistration onServing(Consumer<Boolean> listener) {
+        return serving.listen(listener);
+    }
+}

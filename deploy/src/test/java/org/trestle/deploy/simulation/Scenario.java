@@ -1,0 +1,127 @@
+package org.trestle.deploy.simulation;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.deploy.history.HistoryEvent;
+import org.trestle.deploy.history.HistoryEvent.EventType;
+import org.trestle.deploy.simulation.cluster.SimCluster;
+import org.trestle.deploy.simulation.cluster.SimNode;
+import org.trestle.deploy.simulation.loader.Patches;
+import org.trestle.deploy.simulation.runtime.World;
+import org.trestle.deploy.simulation.workload.History;
+import org.trestle.deploy.simulation.workload.Workload;
+
+/** One seed: a cluster starts, suffers a few episodes of faults under load, recovers, and is checked. */
+final class Scenario {
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+    /** The budgets that are not empty without users. An idle link to another server stays open for some minutes. */
+    private static final Set<String> LASTING_BUDGETS = Set.of("federation-links");
+
+    /** The entry point inside the simulation's class loader. */
+    public static final class Runner implements Simulator {
+        @Override
+        public Outcome run(long seed, String defect, @Nullable Consumer<String> trace) {
+            World world = World.begin(seed, trace, defect);
+            Patches.reset();
+            Scenario scenario = new Scenario(world);
+            try {
+                scenario.run();
+            } catch (RuntimeException failure) {
+                world.fail("the scenario", failure);
+            }
+            List<HistoryEvent> events = scenario.history.events();
+            long digest = 0;
+            for (HistoryEvent event : events) {
+                digest = 31 * digest + event.micros() + event.arguments().hashCode();
+            }
+            return new Outcome(seed, List.copyOf(world.problems()), scenario.injected, events.size(), digest);
+        }
+    }
+
+    private final World world;
+    private final History history;
+    private final SimCluster cluster;
+    private final List<SimNode> allNodes = new ArrayList<>();
+    private final List<String> injected = new ArrayList<>();
+
+    private Scenario(World world) {
+        this.world = world;
+        this.history = new History(world);
+        this.cluster = new SimCluster(world, "trestle.test", "node", world.chance(20) ? 5 : 3);
+    }
+
+    private void run() {
+        allNodes.addAll(cluster.nodes());
+        SimCluster remote = world.chance(25) ? new SimCluster(world, "remote.test", "remote", 1) : null;
+        if (remote != null) {
+            cluster.federateWith(remote);
+            allNodes.addAll(remote.nodes());
+        }
+        if (world.chance(20)) {
+            injected.add("MIXED_LEVELS");
+            cluster.nodes().forEach(node -> node.level(world.chance(50) ? Cluster.LEVEL_STORE_AND_QUOTAS : 0));
+        }
+        Workload workload = new Workload(world, history, cluster, remote);
+        Faults faults = new Faults(world, history, cluster, workload, injected);
+        await("the peers log in", () -> workload.unsettled().isEmpty(), workload::unsettled);
+        Patches.enableDefects();
+        workload.start();
+        for (int episodes = 1 + world.random().nextInt(2);
+                episodes > 0 && world.problems().isEmpty();
+                episodes--) {
+            faults.beginEpisode();
+            await("the faults end", faults::areOver, List::of);
+            await(
+                    "the cluster recovers",
+                    () -> allNodes.stream().allMatch(SimNode::isReady) && workload.isOnline(),
+                    workload::unsettled);
+            world.timers().advance(Duration.ofMillis(1_500));
+            history.record("operator", HistoryEvent.NO_NODE, EventType.WHOLE);
+        }
+        workload.stopSending();
+        await("all stanzas are acknowledged", () -> workload.unsettled().isEmpty(), workload::unsettled);
+        awaitDeliveries();
+        workload.finish();
+        Guarantee.violations(history.events()).forEach(world::fail);
+        await("all queues and budgets are empty", () -> leftovers().isEmpty(), this::leftovers);
+    }
+
+    /** Waits until every acknowledged stanza has arrived. The rules report those that have not. */
+    private void awaitDeliveries() {
+        world.timers().advance(Duration.ofMillis(500));
+        for (int seconds = 1; seconds <= 32 && Guarantee.lacksDeliveries(history.events()); seconds *= 2) {
+            world.timers().advance(Duration.ofSeconds(seconds));
+        }
+    }
+
+    private List<String> leftovers() {
+        List<String> leftovers = new ArrayList<>();
+        for (SimNode node : allNodes) {
+            node.usedBudgets().forEach((budget, used) -> {
+                if (!LASTING_BUDGETS.contains(budget)) {
+                    leftovers.add(budget + "=" + used + " on " + node);
+                }
+            });
+        }
+        return leftovers;
+    }
+
+    private void await(String goal, BooleanSupplier condition, Supplier<List<String>> obstacles) {
+        long deadline = world.nanos() + RECOVERY_TIMEOUT.toNanos();
+        while (world.problems().isEmpty() && !condition.getAsBoolean()) {
+            if (world.nanos() > deadline) {
+                world.fail("timed out until " + goal + ": " + obstacles.get());
+            }
+            world.timers().advance(POLL_INTERVAL);
+        }
+    }
+}

@@ -1,0 +1,170 @@
+package org.trestle.deploy.simulation.cluster;
+
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.trestle.auth.callbridge.Secret;
+import org.trestle.auth.keys.ClusterKey;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.log.ReplicatedLogFactory;
+import org.trestle.cluster.sim.MemoryEngine;
+import org.trestle.deploy.simulation.runtime.SimChannel;
+import org.trestle.deploy.simulation.runtime.SimFabric;
+import org.trestle.deploy.simulation.runtime.SimLoop;
+import org.trestle.deploy.simulation.runtime.SimSocket;
+import org.trestle.deploy.simulation.runtime.World;
+import org.trestle.xmpp.federation.connect.RemoteServerDialer;
+import org.trestle.xmpp.federation.policy.DomainRule;
+import org.trestle.xmpp.federation.policy.FederationMode;
+import org.trestle.xmpp.federation.policy.FederationStore;
+import org.trestle.xmpp.server.SimulatedServer;
+
+/** The nodes that serve one domain. As a dialer, it connects other servers to these nodes. */
+public final class SimCluster implements RemoteServerDialer {
+    final World world;
+    final SimFabric fabric;
+    final MemoryEngine engine;
+    final ArchiveModel archives;
+    private final String domain;
+    private final List<SimNode> nodes = new ArrayList<>();
+    private final List<BiConsumer<SimNode, Long>> lossListeners = new ArrayList<>();
+    private final Set<Long> losses = new HashSet<>();
+    private SimCluster remote = this;
+
+    /** @param prefix the name of the nodes, without their numbers */
+    public SimCluster(World world, String domain, String prefix, int size) {
+        this.world = world;
+        this.domain = domain;
+        fabric = new SimFabric(world);
+        engine = new MemoryEngine(world.random().nextLong());
+        engine.compactAfter(Integer.MAX_VALUE);
+        archives = new ArchiveModel(world);
+        for (int number = 1; number <= size; number++) {
+            nodes.add(new SimNode(this, prefix + number, number));
+        }
+    }
+
+    /** Lets the two clusters find each other. */
+    public void federateWith(SimCluster other) {
+        remote = other;
+        other.remote = this;
+    }
+
+    SimCluster remote() {
+        return remote;
+    }
+
+    /** Starts and joins the nodes, and creates the accounts and a call bridge. Advances the time until that is done. */
+    public void form(List<String> users, String bridge, String secret) {
+        SimNode first = nodes.get(0);
+        first.start(ReplicatedLogFactory.Start.BOOTSTRAP);
+        await("the first node starts", first::isReady);
+        for (SimNode node : nodes.subList(1, nodes.size())) {
+            node.start(ReplicatedLogFactory.Start.JOIN);
+            await(node, () -> node.member().log().join(List.of(first.id())));
+        }
+        await("all nodes serve", () -> nodes.stream().allMatch(SimNode::isReady));
+        Tables tables = first.member().tables();
+        await(first, () -> {
+            List<CompletionStage<?>> changes = new ArrayList<>();
+            changes.add(new ClusterKey(tables, new SecureRandom()).ensure());
+            users.forEach(user -> changes.add(first.accounts().add(user + "@" + domain, "password", false)));
+            changes.add(first.callBridges().addSecret(bridge, Secret.of(secret)));
+            if (remote != this) {
+                FederationStore federation = new FederationStore(tables);
+                DomainRule.Route route = new DomainRule.Route(remote.domain, 5269, true);
+                changes.add(federation.setMode(FederationMode.OPEN));
+                changes.add(federation.setRule(new DomainRule(remote.domain, true, route, true, world.chance(50))));
+            }
+            return CompletableFuture.allOf(
+                    changes.stream().map(CompletionStage::toCompletableFuture).toArray(CompletableFuture[]::new));
+        });
+    }
+
+    private void await(SimNode node, Supplier<CompletionStage<?>> step) {
+        CompletableFuture<?> done = CompletableFuture.completedFuture(null)
+                .thenComposeAsync(start -> step.get(), node.host().control());
+        await(node + " completes its setup", done::isDone);
+        done.join();
+    }
+
+    private void await(String what, BooleanSupplier condition) {
+        if (!world.timers().advanceUntil(condition, Duration.ofSeconds(30))) {
+            throw new IllegalStateException("timed out until " + what);
+        }
+    }
+
+    /** Reports each log entry that declares a node lost, with its index, when the first node applies it. */
+    public void onLost(BiConsumer<SimNode, Long> listener) {
+        lossListeners.add(listener);
+    }
+
+    void lost(NodeId id, long index) {
+        if (losses.add(index)) {
+            nodes.stream()
+                    .filter(node -> node.id().equals(id))
+                    .forEach(node -> lossListeners.forEach(listener -> listener.accept(node, index)));
+        }
+    }
+
+    public String domain() {
+        return domain;
+    }
+
+    public List<SimNode> nodes() {
+        return nodes;
+    }
+
+    public SimFabric fabric() {
+        return fabric;
+    }
+
+    public ArchiveModel archives() {
+        return archives;
+    }
+
+    @Override
+    public CompletionStage<List<Target>> targets(String name) {
+        return CompletableFuture.completedFuture(List.of());
+    }
+
+    @Override
+    public CompletionStage<List<InetAddress>> addresses(String host) {
+        List<InetAddress> addresses = new ArrayList<>();
+        nodes.forEach(node -> addresses.add(node.address()));
+        Collections.rotate(addresses, world.random().nextInt(addresses.size()));
+        return CompletableFuture.completedFuture(addresses);
+    }
+
+    @Override
+    public CompletionStage<Channel> connect(InetSocketAddress address, boolean throughEdge, EventLoop loop) {
+        SimNode node = nodes.get(address.getAddress().getAddress()[3] - 1);
+        if (!node.isReady()) {
+            return CompletableFuture.failedFuture(new ConnectException("connection refused"));
+        }
+        SimSocket socket = node.connect(SimulatedServer::acceptServer);
+        remote.nodes.stream()
+                .filter(each -> each.host() == ((SimLoop) loop).host())
+                .forEach(each -> each.own(socket));
+        SimChannel channel = new SimChannel(socket);
+        channel.config().setAutoRead(false);
+        CompletableFuture<Channel> registered = new CompletableFuture<>();
+        loop.register(channel).addListener(done -> registered.complete(channel));
+        return registered;
+    }
+}

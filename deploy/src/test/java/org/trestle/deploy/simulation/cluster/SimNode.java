@@ -1,0 +1,269 @@
+package org.trestle.deploy.simulation.cluster;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.config.MeterFilter;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.channel.Channel;
+import java.net.InetAddress;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
+import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.cluster.log.ReplicatedLogFactory;
+import org.trestle.cluster.node.SimulatedMember;
+import org.trestle.cluster.state.MemberRecord;
+import org.trestle.cluster.state.MemberStatusListener;
+import org.trestle.cluster.time.SystemTimers;
+import org.trestle.cluster.time.Timers;
+import org.trestle.deploy.simulation.runtime.SimChannel;
+import org.trestle.deploy.simulation.runtime.SimHost;
+import org.trestle.deploy.simulation.runtime.SimLoop;
+import org.trestle.deploy.simulation.runtime.SimSocket;
+import org.trestle.deploy.simulation.runtime.SimTransport;
+import org.trestle.deploy.simulation.runtime.World;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.store.Store;
+import org.trestle.store.replica.CommittedStoreWriteDispatcher;
+import org.trestle.store.replica.ReplicatedStore;
+import org.trestle.xmpp.server.RedirectTargets;
+import org.trestle.xmpp.server.SimulatedServer;
+import org.trestle.xmpp.server.XmppServer;
+
+/** A node, which keeps its log when its process ends. */
+public final class SimNode {
+    /** The clocks of two nodes differ by up to twice this fraction. The lease's margin allows for a quarter. */
+    private static final double MAX_CLOCK_DRIFT = 0.05;
+
+    private final SimCluster cluster;
+    private final World world;
+    private final MemberRecord record;
+    private final InetAddress address;
+    private final List<SimSocket> sockets = new ArrayList<>();
+    private int level;
+    private boolean stopping;
+    private SimHost host;
+    private SimTransport transport;
+    private MeterRegistry registry;
+    private SimulatedMember member;
+    private Accounts accounts;
+    private CallBridges callBridges;
+    private @Nullable SimulatedServer server;
+
+    SimNode(SimCluster cluster, String name, int number) {
+        this.cluster = cluster;
+        this.world = cluster.world;
+        NodeAddress port = new NodeAddress("192.0.2." + number, 5290);
+        record = new MemberRecord(new NodeId(HexFormat.of().toHexDigits((long) number)), name, port, port);
+        address = io.netty.util.NetUtil.createInetAddressFromIpAddressString(port.host());
+    }
+
+    /** Sets the feature level of the node's next process. Zero stands for this release. */
+    public void level(int next) {
+        level = next;
+    }
+
+    public void restart() {
+        start(ReplicatedLogFactory.Start.RESUME);
+    }
+
+    void start(ReplicatedLogFactory.Start mode) {
+        double drift = world.chance(50) ? 0 : world.random().nextDouble(-MAX_CLOCK_DRIFT, MAX_CLOCK_DRIFT);
+        host = new SimHost(world, record.name(), 1 + drift);
+        transport = cluster.fabric.open(id(), host);
+        server = null;
+        stopping = false;
+        registry = new SimpleMeterRegistry();
+        registry.config().meterFilter(MeterFilter.denyUnless(id -> id.getName().equals(ResourceBudget.USED_METER)));
+        SimLoop loop = host.loops().get(0);
+        Timers timers = new SystemTimers(loop);
+        host.control().runNow(() -> {
+            CommittedStoreWriteDispatcher records = new CommittedStoreWriteDispatcher(null);
+            member = new SimulatedMember(
+                    new SimulatedMember.Environment(
+                            record,
+                            transport,
+                            transport.raft(),
+                            loop,
+                            host.control(),
+                            host.worker(),
+                            timers,
+                            registry,
+                            level),
+                    cluster.engine,
+                    mode,
+                    records);
+            member.state().onNodes(new MemberStatusListener() {
+                @Override
+                public void lost(MemberRecord lost, long index) {
+                    cluster.lost(lost.id(), index);
+                }
+            });
+            Store store = cluster.archives.open(new ReplicatedStore(records, member, timers, registry));
+            accounts = new ReplicatedAccountStore(
+                    member.tables(), new KeyDerivation(new SecureRandom(), 1, 100), timers::now);
+            callBridges = new ReplicatedCallBridgeStore(member.tables(), new SecureRandom());
+            // A restarted node replays its log while its XMPP server starts.
+            timers.after(
+                    world.between(0, mode == ReplicatedLogFactory.Start.RESUME ? 150 : 0),
+                    () -> server = new SimulatedServer(
+                            cluster.domain(),
+                            member,
+                            store,
+                            accounts,
+                            callBridges,
+                            cluster.remote(),
+                            host.group(),
+                            timers,
+                            registry));
+        });
+    }
+
+    /** Opens a connection to one of the node's ports, and returns the end of the peer. */
+    public SimSocket connect(BiConsumer<SimulatedServer, Channel> port) {
+        SimSocket socket = SimSocket.connect(world);
+        SimulatedServer listening = server;
+        if (listening == null || host.isDead() || stopping) {
+            socket.peer().close();
+        } else {
+            own(socket.peer());
+            SimChannel channel = new SimChannel(socket.peer());
+            host.nextLoop().register(channel).addListener(registered -> port.accept(listening, channel));
+        }
+        return socket;
+    }
+
+    void own(SimSocket socket) {
+        sockets.add(socket);
+    }
+
+    /** Ends the process. Its kernel sends the remaining output and closes the connections. */
+    public void kill() {
+        host.kill();
+        transport.exit();
+        sockets.forEach(SimSocket::close);
+        sockets.clear();
+    }
+
+    /** Ends the process together with its kernel. Some output is lost, and the peers are not notified. */
+    public void cutPower() {
+        host.kill();
+        transport.resetConnections();
+        sockets.forEach(SimSocket::vanish);
+        sockets.clear();
+    }
+
+    /** Stops the process gracefully, in the order of a real node, and then runs {@code then}. */
+    public void stop(Runnable then) {
+        XmppServer running = server.server();
+        SimLoop worker = host.worker();
+        CompletableFuture.completedFuture(null)
+                .thenComposeAsync(start -> running.handOver(), worker)
+                .thenComposeAsync(
+                        done -> {
+                            stopping = true;
+                            return running.closeWithNode();
+                        },
+                        worker)
+                .thenComposeAsync(
+                        done -> member.log().transferLeadership().exceptionally(failed -> null), host.control())
+                .thenComposeAsync(done -> member.close(), worker)
+                .whenComplete((done, failure) -> world.after(20, 50, () -> {
+                    if (failure != null) {
+                        world.fail("the shutdown of " + this, failure);
+                    }
+                    kill();
+                    then.run();
+                }));
+    }
+
+    /** Starts or cancels a drain. */
+    public void drain(boolean on) {
+        XmppServer running = server.server();
+        host.worker().execute(() -> running.drainNode(on ? new OtherNodes() : null));
+    }
+
+    private static final class OtherNodes implements RedirectTargets {
+        @Override
+        public boolean hasNodes() {
+            return true;
+        }
+
+        @Override
+        public List<String> forClient(ConnectionPeer client) {
+            return List.of("other.test:5222");
+        }
+
+        @Override
+        public List<String> forComponent(ConnectionPeer component) {
+            return List.of("other.test:5223");
+        }
+    }
+
+    /** Returns whether the node accepts connections. */
+    public boolean isReady() {
+        return host != null
+                && host.isRunning()
+                && server != null
+                && server.server().isReady();
+    }
+
+    /** Returns the use of each budget that is not empty. */
+    public Map<String, Long> usedBudgets() {
+        Map<String, Long> used = new TreeMap<>();
+        host.worker().runNow(() -> {
+            for (Gauge gauge : registry.find(ResourceBudget.USED_METER).gauges()) {
+                if (gauge.value() != 0) {
+                    used.put(gauge.getId().getTag(ResourceBudget.TAG), (long) gauge.value());
+                }
+            }
+        });
+        return used;
+    }
+
+    public NodeId id() {
+        return record.id();
+    }
+
+    InetAddress address() {
+        return address;
+    }
+
+    public SimHost host() {
+        return host;
+    }
+
+    public SimTransport transport() {
+        return transport;
+    }
+
+    public SimulatedMember member() {
+        return member;
+    }
+
+    Accounts accounts() {
+        return accounts;
+    }
+
+    CallBridges callBridges() {
+        return callBridges;
+    }
+
+    @Override
+    public String toString() {
+        return record.name();
+    }
+}

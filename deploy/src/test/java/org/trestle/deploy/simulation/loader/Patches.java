@@ -1,0 +1,108 @@
+package org.trestle.deploy.simulation.loader;
+
+import java.lang.reflect.Proxy;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+import org.trestle.deploy.simulation.runtime.World;
+
+/**
+ * The methods of the server that the simulation replaces: always those that need cryptography, SQLite or files, and on
+ * request those of a {@link Defect}. A class that lacks a listed method fails to load.
+ */
+public final class Patches {
+    /**
+     * A change of all methods with one name.
+     *
+     * @param type the simple name of the class
+     * @param defect the defect that activates the patch, or null if it is always active
+     * @param body replaces the method, and receives its last argument that is an object
+     * @param neverInstanceOf if not null, the method is kept, but its {@code instanceof} tests for this type are false
+     */
+    record Patch(
+            String type,
+            String method,
+            @Nullable Defect defect,
+            Function<Object, @Nullable Object> body,
+            @Nullable String neverInstanceOf) {}
+
+    private static final Function<Object, @Nullable Object> NOTHING = argument -> null;
+    private static final Function<Object, @Nullable Object> RUN_AT_ONCE = task -> {
+        ((Runnable) task).run();
+        return null;
+    };
+    private static final Object TLS_SESSION = Proxy.newProxyInstance(
+            null, new Class<?>[] {SSLSession.class}, (session, method, arguments) -> "simulated");
+
+    /** The file of unacknowledged frames of each node. */
+    private static final Map<String, Object> SAVED_FRAMES = new HashMap<>();
+
+    private static final List<Patch> ALL = List.of(
+            always("KeyDerivation", "saltedPassword", salt -> salt),
+            always("StoreWorker", "receive", NOTHING),
+            always("UnacknowledgedFrameStore", "write", frames -> SAVED_FRAMES.put(node(), frames)),
+            always("UnacknowledgedFrameStore", "read", none -> SAVED_FRAMES.getOrDefault(node(), List.of())),
+            always("FederationTls", "connect", NOTHING),
+            always("ServerConnection", "startTls", NOTHING),
+            always("ServerConnection", "tlsSession", none -> TLS_SESSION),
+            always("ServerConnection", "certificates", none -> List.of()),
+            always("PeerCertificateVerifier", "objection", domain -> Optional.empty()),
+            defect(Defect.ARCHIVED_MESSAGE_FORGOTTEN, "ArchivedMessageResendBuffer", "nodeLost", NOTHING),
+            new Patch("StanzaDispatcher", "deliverTo", Defect.EARLY_STANZA_SENT_BACK, NOTHING, "OtherNodeStanzaSource"),
+            defect(Defect.ARCHIVED_MESSAGE_OVERTAKES, "RecipientDeliverySequencer", "runThrough", NOTHING),
+            defect(Defect.NO_FENCING, "NodeAvailabilityTracker", "set", NOTHING),
+            defect(Defect.DELIVERY_BEFORE_REPLICATION, "SessionReplicator", "whenReplicated", RUN_AT_ONCE),
+            defect(Defect.ACKNOWLEDGEMENT_BEFORE_REPLICATION, "SessionReplicator", "whenSafe", RUN_AT_ONCE),
+            defect(Defect.NO_DUPLICATE_FILTER, "DuplicateFilter", "isNew", sender -> true),
+            defect(Defect.LATE_RETURN_OF_FRAMES, "PeerTransportNodeBus", "returnFramesNow", NOTHING),
+            defect(Defect.LATE_RETURN_OF_FRAMES, "PeerTransportNodeBus", "checkEpochs", NOTHING));
+
+    private static boolean defectsEnabled;
+
+    private Patches() {}
+
+    private static Patch always(String type, String method, Function<Object, @Nullable Object> body) {
+        return new Patch(type, method, null, body, null);
+    }
+
+    private static Patch defect(Defect defect, String type, String method, Function<Object, @Nullable Object> body) {
+        return new Patch(type, method, defect, body, null);
+    }
+
+    private static String node() {
+        return World.current().loop().host().name();
+    }
+
+    /** Forgets the files of the previous run, and disables the defects. */
+    public static void reset() {
+        SAVED_FRAMES.clear();
+        defectsEnabled = false;
+    }
+
+    /** Activates the defect of the current run. It is called when the cluster has started. */
+    public static void enableDefects() {
+        defectsEnabled = true;
+    }
+
+    static List<Patch> of(String type) {
+        return ALL.stream().filter(patch -> patch.type.equals(type)).toList();
+    }
+
+    static int number(Patch patch) {
+        return ALL.indexOf(patch);
+    }
+
+    public static boolean isActive(int number) {
+        Defect defect = ALL.get(number).defect;
+        return defect == null
+                || (defectsEnabled && defect.name().equals(World.current().defect()));
+    }
+
+    public static @Nullable Object run(int number, Object argument) {
+        return ALL.get(number).body.apply(argument);
+    }
+}

@@ -1,0 +1,163 @@
+package org.trestle.deploy.simulation.runtime;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.AbstractChannel;
+import io.netty.channel.ChannelConfig;
+import io.netty.channel.ChannelId;
+import io.netty.channel.ChannelMetadata;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.DefaultChannelConfig;
+import io.netty.channel.EventLoop;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.ArrayDeque;
+import java.util.Queue;
+
+/** A netty channel on a {@link SimSocket}. Its socket buffer is unlimited. */
+public final class SimChannel extends AbstractChannel implements SimSocket.Reader {
+    private static final ChannelMetadata METADATA = new ChannelMetadata(false);
+    private static final byte[] END = new byte[0];
+
+    private record Id(int number) implements ChannelId {
+        @Override
+        public String asShortText() {
+            return Integer.toString(number);
+        }
+
+        @Override
+        public String asLongText() {
+            return asShortText();
+        }
+
+        @Override
+        public int compareTo(ChannelId other) {
+            return Integer.compare(number, ((Id) other).number);
+        }
+    }
+
+    private final ChannelConfig config = new DefaultChannelConfig(this).setAllocator(Substitutes.ALLOCATOR);
+    private final SimSocket socket;
+    private final InetSocketAddress address;
+    private final Queue<byte[]> input = new ArrayDeque<>();
+    private boolean open = true;
+
+    public SimChannel(SimSocket socket) {
+        super(null, new Id(World.current().nextIdentity()));
+        this.socket = socket;
+        this.address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1 + hashCode() % 65_535);
+        socket.reader(this);
+    }
+
+    @Override
+    public void read(byte[] bytes) {
+        input.add(bytes);
+        doBeginRead();
+    }
+
+    @Override
+    public void closed() {
+        read(END);
+    }
+
+    @Override
+    protected void doBeginRead() {
+        if (isRegistered() && !input.isEmpty()) {
+            ((SimLoop) eventLoop()).receive(this::readInput);
+        }
+    }
+
+    private void readInput() {
+        if (!isRegistered() || !eventLoop().inEventLoop()) {
+            return; // The channel is moving to another event loop, which reads when it has registered the channel.
+        }
+        boolean hasRead = false;
+        while (open && config.isAutoRead() && !input.isEmpty()) {
+            byte[] bytes = input.remove();
+            if (bytes == END) {
+                pipeline().fireChannelReadComplete();
+                unsafe().close(voidPromise());
+                return;
+            }
+            hasRead = true;
+            pipeline().fireChannelRead(Unpooled.wrappedBuffer(bytes));
+        }
+        if (hasRead) {
+            pipeline().fireChannelReadComplete();
+        }
+    }
+
+    @Override
+    protected void doWrite(ChannelOutboundBuffer output) {
+        for (Object next = output.current(); next != null; next = output.current()) {
+            if (((ByteBuf) next).isReadable()) {
+                socket.write(ByteBufUtil.getBytes((ByteBuf) next));
+            }
+            output.remove();
+        }
+    }
+
+    @Override
+    protected void doClose() {
+        open = false;
+        socket.close();
+    }
+
+    @Override
+    protected void doDisconnect() {
+        doClose();
+    }
+
+    @Override
+    protected void doBind(SocketAddress local) {
+        throw new UnsupportedOperationException("the channel is connected already");
+    }
+
+    @Override
+    protected AbstractUnsafe newUnsafe() {
+        return new AbstractUnsafe() {
+            @Override
+            public void connect(SocketAddress remote, SocketAddress local, ChannelPromise promise) {
+                promise.setFailure(new UnsupportedOperationException("the channel is connected already"));
+            }
+        };
+    }
+
+    @Override
+    protected boolean isCompatible(EventLoop loop) {
+        return loop instanceof SimLoop;
+    }
+
+    @Override
+    protected SocketAddress localAddress0() {
+        return address;
+    }
+
+    @Override
+    protected SocketAddress remoteAddress0() {
+        return address;
+    }
+
+    @Override
+    public ChannelConfig config() {
+        return config;
+    }
+
+    @Override
+    public boolean isOpen() {
+        return open;
+    }
+
+    @Override
+    public boolean isActive() {
+        return open;
+    }
+
+    @Override
+    public ChannelMetadata metadata() {
+        return METADATA;
+    }
+}

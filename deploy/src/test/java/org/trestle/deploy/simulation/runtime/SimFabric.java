@@ -1,0 +1,59 @@
+package org.trestle.deploy.simulation.runtime;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeId;
+
+/** The network between the nodes of a cluster. Each thread of a node has its own connection to each other node. */
+public final class SimFabric {
+    private record Direction(NodeId from, NodeId to) {}
+
+    private final World world;
+    private final Map<NodeId, SimTransport> transports = new LinkedHashMap<>();
+    private final List<Direction> blocked = new ArrayList<>();
+    private final List<SimWire> wires = new ArrayList<>();
+
+    public SimFabric(World world) {
+        this.world = world;
+    }
+
+    /** Opens the transport of a process. It replaces that of any earlier process of the node. */
+    public SimTransport open(NodeId node, SimHost host) {
+        SimTransport transport = new SimTransport(world, this, node, host);
+        transports.put(node, transport);
+        return transport;
+    }
+
+    /** Holds back the packets in one direction until the result is run. */
+    public Runnable block(NodeId from, NodeId to) {
+        Direction direction = new Direction(from, to);
+        blocked.add(direction);
+        return () -> {
+            blocked.remove(direction);
+            List.copyOf(wires).forEach(SimWire::deliver);
+        };
+    }
+
+    boolean isBlocked(NodeId from, NodeId to) {
+        return !blocked.isEmpty() && blocked.contains(new Direction(from, to));
+    }
+
+    SimWire newWire(NodeId from, NodeId to) {
+        SimWire wire = new SimWire(world, () -> isBlocked(from, to));
+        wires.add(wire);
+        return wire;
+    }
+
+    @Nullable
+    SimTransport transport(NodeId node) {
+        return transports.get(node);
+    }
+
+    Collection<SimTransport> transports() {
+        return transports.values();
+    }
+}

@@ -1,0 +1,110 @@
+package org.trestle.deploy.simulation.runtime;
+
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/** One process with its threads and its clock. A restarted node is a new instance. */
+public final class SimHost {
+    private static final int EVENT_LOOPS = 2;
+    private static final Instant BEGINNING = Instant.parse("2026-01-01T00:00:00Z");
+
+    private final World world;
+    private final String name;
+    private final List<SimLoop> loops = new ArrayList<>();
+    private final SimLoop control;
+    private final SimLoop worker;
+    private final SimLoop group;
+    private final long originNanos;
+    private final double clockRate;
+    private Duration wallClockError = Duration.ZERO;
+    private int nextLoop;
+    private boolean paused;
+    private boolean dead;
+
+    /** @param clockRate how fast the clock of this process runs, relative to the true time */
+    public SimHost(World world, String name, double clockRate) {
+        this.world = world;
+        this.name = name;
+        this.clockRate = clockRate;
+        this.originNanos = world.random().nextLong(1L << 40, 1L << 50);
+        for (int i = 0; i < EVENT_LOOPS; i++) {
+            loops.add(new SimLoop(world, this, "loop" + i));
+        }
+        control = new SimLoop(world, this, "control");
+        worker = new SimLoop(world, this, "worker");
+        group = new SimLoop(world, this, "group") {
+            @Override
+            public EventLoop next() {
+                return nextLoop();
+            }
+        };
+    }
+
+    public String name() {
+        return name;
+    }
+
+    /** Returns the event loops of the clients. */
+    public List<SimLoop> loops() {
+        return loops;
+    }
+
+    public SimLoop nextLoop() {
+        return loops.get(nextLoop++ % EVENT_LOOPS);
+    }
+
+    public EventLoopGroup group() {
+        return group;
+    }
+
+    /** Returns the thread of Raft and of failure detection. */
+    public SimLoop control() {
+        return control;
+    }
+
+    /** Returns the thread that stands in for all thread pools. */
+    public SimLoop worker() {
+        return worker;
+    }
+
+    long nanos() {
+        return originNanos + (long) (world.nanos() * clockRate);
+    }
+
+    Instant now() {
+        return BEGINNING.plusNanos(nanos() - originNanos).plus(wallClockError);
+    }
+
+    /** Returns the true time that passes while the clock of this process advances by {@code nanos}. */
+    Duration trueDuration(long nanos) {
+        return Duration.ofNanos((long) (nanos / clockRate) + 2);
+    }
+
+    public void stepWallClock(Duration step) {
+        wallClockError = wallClockError.plus(step);
+    }
+
+    /** Stops or continues all threads, as SIGSTOP and SIGCONT do. */
+    public void pause(boolean on) {
+        paused = on;
+        loops.forEach(SimLoop::wake);
+        control.wake();
+        worker.wake();
+    }
+
+    public void kill() {
+        dead = true;
+    }
+
+    public boolean isDead() {
+        return dead;
+    }
+
+    public boolean isRunning() {
+        return !dead && !paused;
+    }
+}

@@ -1,0 +1,250 @@
+package org.trestle.deploy.simulation.runtime;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.DefaultChannelPromise;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.netty.util.concurrent.AbstractEventExecutor;
+import io.netty.util.concurrent.DefaultPromise;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Delayed;
+import java.util.concurrent.TimeUnit;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * A simulated thread. Like a netty event loop, it alternates between network input and queued tasks. Each iteration starts
+ * after a random delay, which interleaves the threads. A task is never interrupted.
+ */
+public class SimLoop extends AbstractEventExecutor implements EventLoop {
+    private static final long IDLE_DELAY_NANOS = 100_000;
+    private static final int MAX_TASKS_PER_ITERATION = 256;
+
+    private final World world;
+    private final SimHost host;
+    private final String name;
+    private final int identity;
+    private final Queue<Runnable> input = new ArrayDeque<>();
+    private final Queue<Runnable> tasks = new ArrayDeque<>();
+    private final Map<Object, Object> threadLocals = new IdentityHashMap<>(4);
+    private final Runnable iteration = this::iterate;
+    private long maxDelayNanos = IDLE_DELAY_NANOS;
+    private boolean awake;
+
+    SimLoop(World world, SimHost host, String name) {
+        this.world = world;
+        this.host = host;
+        this.name = name;
+        this.identity = world.nextIdentity();
+    }
+
+    public SimHost host() {
+        return host;
+    }
+
+    Map<Object, Object> threadLocals() {
+        return threadLocals;
+    }
+
+    /** Lets each iteration wait for up to this long, as on an overloaded host. Zero ends the overload. */
+    public void overload(Duration maxDelay) {
+        maxDelayNanos = Math.max(IDLE_DELAY_NANOS, maxDelay.toNanos());
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        tasks.add(task);
+        wake();
+    }
+
+    /** Queues the handling of network input. */
+    public void receive(Runnable handler) {
+        input.add(handler);
+        wake();
+    }
+
+    /** Runs a task on this thread at once. Must be called outside all processes. */
+    public void runNow(Runnable task) {
+        world.enter(this);
+        try {
+            task.run();
+        } finally {
+            world.enter(null);
+        }
+    }
+
+    void wake() {
+        if (!awake && host.isRunning() && !(input.isEmpty() && tasks.isEmpty())) {
+            awake = true;
+            world.timers().after(Duration.ofNanos(world.random().nextLong(maxDelayNanos)), iteration);
+        }
+    }
+
+    private void iterate() {
+        if (host.isRunning()) {
+            world.enter(this);
+            run(input, input.size());
+            run(tasks, world.chance(20) ? 1 + world.random().nextInt(4) : MAX_TASKS_PER_ITERATION);
+            world.enter(null);
+        }
+        awake = false;
+        wake();
+    }
+
+    private void run(Queue<Runnable> queue, int limit) {
+        for (int i = 0; i < limit && !queue.isEmpty() && !host.isDead(); i++) {
+            try {
+                queue.remove().run();
+            } catch (RuntimeException failure) {
+                world.fail(toString(), failure);
+            }
+        }
+    }
+
+    private final class ScheduledTask extends DefaultPromise<Object> implements ScheduledFuture<Object> {
+        private final long dueNanos;
+        private final Timers.Timer timer;
+
+        ScheduledTask(Runnable task, long delayNanos) {
+            super(SimLoop.this);
+            dueNanos = host.nanos() + delayNanos;
+            timer = world.timers()
+                    .after(
+                            host.trueDuration(delayNanos),
+                            () -> execute(() -> {
+                                if (setUncancellable()) {
+                                    task.run();
+                                    trySuccess(null);
+                                }
+                            }));
+        }
+
+        @Override
+        public boolean cancel(boolean interrupt) {
+            timer.cancel();
+            return super.cancel(interrupt);
+        }
+
+        @Override
+        public long getDelay(TimeUnit unit) {
+            return unit.convert(dueNanos - host.nanos(), TimeUnit.NANOSECONDS);
+        }
+
+        @Override
+        public int compareTo(Delayed other) {
+            return Long.compare(getDelay(TimeUnit.NANOSECONDS), other.getDelay(TimeUnit.NANOSECONDS));
+        }
+    }
+
+    @Override
+    public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+        return new ScheduledTask(task, unit.toNanos(delay));
+    }
+
+    @Override
+    public <V> ScheduledFuture<V> schedule(Callable<V> task, long delay, TimeUnit unit) {
+        // The compiler chooses this overload for a method reference that returns a value. No caller reads that value.
+        @SuppressWarnings("unchecked")
+        ScheduledFuture<V> future = (ScheduledFuture<V>) schedule(
+                () -> {
+                    try {
+                        task.call();
+                    } catch (Exception failure) {
+                        world.fail(toString(), failure);
+                    }
+                },
+                delay,
+                unit);
+        return future;
+    }
+
+    @Override
+    public boolean inEventLoop(Thread thread) {
+        return world.loop() == this;
+    }
+
+    @Override
+    public EventLoopGroup parent() {
+        return host.group();
+    }
+
+    @Override
+    public EventLoop next() {
+        return this;
+    }
+
+    @Override
+    public ChannelFuture register(Channel channel) {
+        return register(new DefaultChannelPromise(channel, this));
+    }
+
+    @Override
+    public ChannelFuture register(ChannelPromise promise) {
+        promise.channel().unsafe().register(this, promise);
+        return promise;
+    }
+
+    @Override
+    @Deprecated
+    public ChannelFuture register(Channel channel, ChannelPromise promise) {
+        return register(promise);
+    }
+
+    @Override
+    public boolean isShuttingDown() {
+        return false;
+    }
+
+    @Override
+    public io.netty.util.concurrent.Future<?> shutdownGracefully(long quiet, long timeout, TimeUnit unit) {
+        return terminationFuture();
+    }
+
+    @Override
+    public io.netty.util.concurrent.Future<?> terminationFuture() {
+        throw new UnsupportedOperationException("a simulated thread ends with its process");
+    }
+
+    @Override
+    @Deprecated
+    public void shutdown() {
+        terminationFuture();
+    }
+
+    @Override
+    public boolean isShutdown() {
+        return false;
+    }
+
+    @Override
+    public boolean isTerminated() {
+        return false;
+    }
+
+    @Override
+    public boolean awaitTermination(long timeout, TimeUnit unit) {
+        return false;
+    }
+
+    @Override
+    public int hashCode() {
+        return identity;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return this == other;
+    }
+
+    @Override
+    public String toString() {
+        return host.name() + "/" + name;
+    }
+}

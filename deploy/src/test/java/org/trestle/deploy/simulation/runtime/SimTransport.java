@@ -1,0 +1,274 @@
+package org.trestle.deploy.simulation.runtime;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.time.Timers;
+import org.trestle.cluster.transport.PeerException;
+import org.trestle.cluster.transport.PeerTransport;
+
+/** The cluster port of one process, on a {@link SimFabric}. */
+public final class SimTransport implements PeerTransport {
+    /** The lanes below this number belong to the event loops. */
+    private static final int CONTROL_LANE = 2;
+
+    private static final int RAFT_LANE = 3;
+    private static final int LANES = 4;
+
+    /** What this process knows about another node. */
+    private static final class Peer {
+        final SimWire[] wires = new SimWire[LANES];
+        final Set<Runnable> onExit = new LinkedHashSet<>();
+        long heardNanos;
+        boolean exited;
+    }
+
+    /** The state that the views of one transport share. */
+    private static final class Port {
+        final Map<String, BiFunction<NodeId, byte[], CompletionStage<byte[]>>> handlers = new HashMap<>();
+        final Map<String, BiConsumer<NodeId, ByteBuf>> receivers = new HashMap<>();
+        final Map<NodeId, Peer> peers = new LinkedHashMap<>();
+        final List<Consumer<NodeId>> refusalListeners = new ArrayList<>();
+        long diskDelayNanos;
+        boolean refuses;
+    }
+
+    private final World world;
+    private final SimFabric fabric;
+    private final NodeId self;
+    private final SimHost host;
+    private final Port port;
+
+    /** The lane of all messages of this view, or -1 for the lane of the calling event loop. */
+    private final int fixedLane;
+
+    SimTransport(World world, SimFabric fabric, NodeId self, SimHost host) {
+        this(world, fabric, self, host, new Port(), -1);
+    }
+
+    private SimTransport(World world, SimFabric fabric, NodeId self, SimHost host, Port port, int fixedLane) {
+        this.world = world;
+        this.fabric = fabric;
+        this.self = self;
+        this.host = host;
+        this.port = port;
+        this.fixedLane = fixedLane;
+    }
+
+    @Override
+    public PeerTransport control() {
+        return new SimTransport(world, fabric, self, host, port, CONTROL_LANE);
+    }
+
+    /** Returns the view for the log, whose messages wait for the disk. */
+    public PeerTransport raft() {
+        return new SimTransport(world, fabric, self, host, port, RAFT_LANE);
+    }
+
+    /** Delays the Raft messages to this node, as a slow disk does. The node then also applies entries late. */
+    public void delayDisk(Duration delay) {
+        port.diskDelayNanos = delay.toNanos();
+    }
+
+    /** Loses some of the messages in flight from this node, as when its connections break and are opened again. */
+    public void resetConnections() {
+        port.peers.values().forEach(peer -> Arrays.stream(peer.wires).forEach(SimWire::loseTail));
+    }
+
+    /** Closes the connections of a process that has ended, as its kernel does. */
+    public void exit() {
+        port.refuses = true;
+        for (SimTransport other : fabric.transports()) {
+            int[] open = {LANES};
+            for (int lane = 0; lane < LANES && !other.self.equals(self); lane++) {
+                SimLoop loop = other.thread(lane);
+                peer(other.self)
+                        .wires[lane]
+                        .send(() -> loop.receive(() -> {
+                            if (--open[0] == 0 && fabric.transport(self).port == port) {
+                                other.peer(self).exited = true;
+                                List.copyOf(other.peer(self).onExit).forEach(Runnable::run);
+                                other.refused(self);
+                            }
+                        }));
+            }
+        }
+    }
+
+    private void refused(NodeId node) {
+        host.control().execute(() -> port.refusalListeners.forEach(listener -> listener.accept(node)));
+    }
+
+    private Peer peer(NodeId node) {
+        Peer peer = port.peers.get(node);
+        if (peer == null) {
+            peer = new Peer();
+            Arrays.setAll(peer.wires, lane -> fabric.newWire(self, node));
+            port.peers.put(node, peer);
+        }
+        return peer;
+    }
+
+    private int lane() {
+        return fixedLane >= 0 ? fixedLane : Math.max(0, host.loops().indexOf(world.loop()));
+    }
+
+    private SimLoop thread(int lane) {
+        return lane >= CONTROL_LANE ? host.control() : host.loops().get(lane);
+    }
+
+    private void carry(SimTransport to, int lane, Runnable handler) {
+        long delay = lane == RAFT_LANE ? to.port.diskDelayNanos : 0;
+        peer(to.self)
+                .wires[lane]
+                .send(
+                        delay,
+                        () -> to.thread(lane).receive(() -> {
+                            Peer sender = to.peer(self);
+                            sender.heardNanos = to.host.nanos();
+                            sender.exited &= host.isDead();
+                            handler.run();
+                        }));
+    }
+
+    @Override
+    public CompletionStage<byte[]> request(NodeId to, String subject, byte[] body, Duration timeout) {
+        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        int lane = lane();
+        SimLoop caller = thread(lane);
+        SimTransport target = fabric.transport(to);
+        if (target == null || (target.port.refuses && !fabric.isBlocked(self, to) && !fabric.isBlocked(to, self))) {
+            caller.schedule(
+                    () -> {
+                        fail(answer, PeerException.Kind.REFUSED);
+                        refused(to);
+                    },
+                    3,
+                    TimeUnit.MILLISECONDS);
+            return answer;
+        }
+        Runnable broken = () -> caller.execute(() -> fail(answer, PeerException.Kind.UNREACHABLE));
+        Timers.Timer deadline =
+                world.timers().after(timeout, () -> caller.execute(() -> fail(answer, PeerException.Kind.TIMEOUT)));
+        peer(to).onExit.add(broken);
+        answer.whenComplete((value, failure) -> {
+            deadline.cancel();
+            peer(to).onExit.remove(broken);
+        });
+        carry(
+                target,
+                lane,
+                () -> target.handle(self, subject, body)
+                        .whenComplete((value, failure) -> target.carry(this, lane, () -> {
+                            if (failure == null) {
+                                answer.complete(value);
+                            } else {
+                                fail(answer, PeerException.Kind.FAILED);
+                            }
+                        })));
+        return answer;
+    }
+
+    private CompletionStage<byte[]> handle(NodeId from, String subject, byte[] body) {
+        var handler = port.handlers.get(subject);
+        return handler == null
+                ? CompletableFuture.failedFuture(new IllegalStateException("no handler for " + subject))
+                : handler.apply(from, body);
+    }
+
+    private static void fail(CompletableFuture<byte[]> answer, PeerException.Kind kind) {
+        answer.completeExceptionally(new PeerException(kind, kind.name()));
+    }
+
+    @Override
+    public boolean send(NodeId to, String subject, ByteBuf body) {
+        byte[] bytes = ByteBufUtil.getBytes(body);
+        body.release();
+        SimTransport target = fabric.transport(to);
+        if (target == null || !writable(to)) {
+            return false;
+        }
+        carry(target, lane(), () -> {
+            BiConsumer<NodeId, ByteBuf> receiver = target.port.receivers.get(subject);
+            if (receiver != null) {
+                receiver.accept(self, Unpooled.wrappedBuffer(bytes));
+            }
+        });
+        return true;
+    }
+
+    @Override
+    public NodeId self() {
+        return self;
+    }
+
+    @Override
+    public void handle(String subject, BiFunction<NodeId, byte[], CompletionStage<byte[]>> handler) {
+        port.handlers.put(subject, handler);
+    }
+
+    @Override
+    public void onMessage(String subject, BiConsumer<NodeId, ByteBuf> handler) {
+        port.receivers.put(subject, handler);
+    }
+
+    @Override
+    public EventExecutor loop() {
+        return thread(lane());
+    }
+
+    @Override
+    public boolean hasInboundLink(NodeId from) {
+        return !peer(from).exited;
+    }
+
+    @Override
+    public boolean writable(NodeId to) {
+        return !peer(to).exited;
+    }
+
+    @Override
+    public void onWritable(NodeId to, Runnable task) {
+        loop().execute(task);
+    }
+
+    @Override
+    public void addresses(Map<NodeId, NodeAddress> addressBook) {
+        // The fabric knows all nodes.
+    }
+
+    @Override
+    public long lastHeard(NodeId node) {
+        return peer(node).heardNanos;
+    }
+
+    @Override
+    public boolean hasExited(NodeId node) {
+        return peer(node).exited;
+    }
+
+    @Override
+    public ListenerRegistration onRefused(Consumer<NodeId> listener) {
+        port.refusalListeners.add(listener);
+        return () -> port.refusalListeners.remove(listener);
+    }
+}

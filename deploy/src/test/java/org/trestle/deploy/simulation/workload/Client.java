@@ -1,0 +1,245 @@
+package org.trestle.deploy.simulation.workload;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Base64;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+import org.trestle.deploy.history.HistoryEvent.EventType;
+import org.trestle.deploy.simulation.cluster.SimCluster;
+import org.trestle.deploy.simulation.cluster.SimNode;
+import org.trestle.deploy.simulation.runtime.SimSocket;
+import org.trestle.deploy.simulation.runtime.World;
+import org.trestle.xmpp.server.SimulatedServer;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.StartTag;
+
+/** A client that resumes its session and resends its unacknowledged stanzas, as XEP-0198 describes. */
+final class Client extends Peer {
+    private static final String SM = " xmlns='urn:xmpp:sm:3'";
+
+    private record Outgoing(String xml, History.@Nullable Sent sent) {}
+
+    private final String user;
+    private final @Nullable String room;
+    private final Inbox inbox;
+    private final Runnable onResuming;
+    private final Deque<Outgoing> unsent = new ArrayDeque<>();
+    private final Deque<Outgoing> unacknowledged = new ArrayDeque<>();
+    private @Nullable String resumptionId;
+    private boolean authenticated;
+    private boolean counting;
+    private String requestMicros = "";
+    private int received;
+    private int acknowledged;
+
+    /**
+     * @param name the name in the history. The history rules allow a client whose name has a dot to log in again
+     * @param room the room that the client stays in, or null
+     */
+    Client(
+            World world,
+            History history,
+            SimCluster cluster,
+            String name,
+            @Nullable String room,
+            Inbox inbox,
+            Runnable onResuming) {
+        super(world, history, cluster, name);
+        this.user = name.contains(".") ? name.substring(0, name.indexOf('.')) : name;
+        this.room = room;
+        this.inbox = inbox;
+        this.onResuming = onResuming;
+    }
+
+    String account() {
+        return user + "@" + cluster.domain();
+    }
+
+    @Override
+    String address() {
+        return account() + "/phone";
+    }
+
+    boolean isOccupant() {
+        return room != null;
+    }
+
+    boolean isSettled() {
+        return online && unsent.isEmpty() && unacknowledged.isEmpty();
+    }
+
+    /** Makes the client log in again instead of resuming, when it next connects. */
+    void forgetSession() {
+        resumptionId = null;
+    }
+
+    @Override
+    SimSocket open(SimNode target) {
+        return target.connect(SimulatedServer::acceptClient);
+    }
+
+    @Override
+    void connected() {
+        authenticated = false;
+        counting = false;
+        sendHeader();
+    }
+
+    private void sendHeader() {
+        write("<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' version='1.0' to='"
+                + cluster.domain() + "'>");
+    }
+
+    @Override
+    void header(StartTag header) {}
+
+    @Override
+    void element(Element element) {
+        switch (element.name()) {
+            case "features" -> negotiate();
+            case "success" -> {
+                authenticated = true;
+                restartStream();
+                sendHeader();
+            }
+            case "enabled" -> enabled(element);
+            case "resumed" -> resumed(element);
+            case "failed" -> refused();
+            case "a" -> acknowledge(element);
+            case "r" -> confirm();
+            case "message", "presence", "iq" -> stanza(element);
+            default -> world.fail(name + " received " + element);
+        }
+    }
+
+    private void negotiate() {
+        requestMicros = Long.toString(history.micros());
+        if (!authenticated) {
+            write("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>"
+                    + Base64.getEncoder().encodeToString(user.getBytes(StandardCharsets.UTF_8)) + "</auth>");
+        } else if (resumptionId == null) {
+            bind();
+        } else {
+            write("<resume" + SM + " previd='" + resumptionId + "' h='" + received + "'/>");
+            onResuming.run();
+        }
+    }
+
+    private void bind() {
+        write("<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>phone</resource>"
+                + "</bind></iq><enable" + SM + " resume='true'/>");
+    }
+
+    private void refused() {
+        if (resumptionId == null) {
+            disconnect("refused", true);
+        } else {
+            resumptionId = null;
+            bind();
+        }
+    }
+
+    private void enabled(Element enabled) {
+        resumptionId = enabled.attribute("id");
+        received = 0;
+        acknowledged = 0;
+        unacknowledged.clear();
+        if (room != null) {
+            history.record(name, node(), EventType.JOINS, Workload.ROOM);
+            unsent.addFirst(new Outgoing(
+                    "<presence to='" + room + "/" + name + "'><x xmlns='http://jabber.org/protocol/muc'>"
+                            + "<history maxstanzas='0'/></x></presence>",
+                    null));
+        }
+        unsent.addFirst(new Outgoing("<presence/>", null));
+        goOnline();
+    }
+
+    private void resumed(Element resumed) {
+        history.record(name, node(), EventType.RESUMES, requestMicros);
+        acknowledge(resumed);
+        while (!unacknowledged.isEmpty()) {
+            unsent.addFirst(unacknowledged.removeLast());
+        }
+        goOnline();
+    }
+
+    private void goOnline() {
+        online = true;
+        counting = true;
+        flush();
+        probe();
+    }
+
+    private void acknowledge(Element ack) {
+        int handled = Integer.parseInt(ack.attribute("h"));
+        if (handled < acknowledged || handled > acknowledged + unacknowledged.size()) {
+            world.fail("the handled count is wrong: " + name + " got " + handled + " after " + acknowledged + ", with "
+                    + unacknowledged.size() + " stanzas in flight");
+            return;
+        }
+        for (; acknowledged < handled; acknowledged++) {
+            History.Sent sent = unacknowledged.remove().sent;
+            if (sent != null) {
+                history.record(name, node(), EventType.ACKED, sent.to(), sent.number());
+            }
+        }
+    }
+
+    private void confirm() {
+        if (!isStopped()) {
+            history.record(name, node(), EventType.CONFIRMS);
+            write("<a" + SM + " h='" + received + "'/>");
+        }
+    }
+
+    private void stanza(Element stanza) {
+        received += counting ? 1 : 0;
+        if (!"bind".equals(stanza.attribute("id"))) {
+            String reply = inbox.receive(this, stanza);
+            if (reply != null) {
+                send(reply, null);
+            }
+        } else if ("result".equals(stanza.attribute("type"))) {
+            history.record(name, node(), EventType.BINDS, requestMicros);
+        } else {
+            disconnect("refused", true);
+        }
+    }
+
+    /** Sends a stanza as soon as the client is online. */
+    void send(String xml, History.@Nullable Sent sent) {
+        unsent.add(new Outgoing(xml, sent));
+        flush();
+        if (online && world.chance(40)) {
+            probe();
+        }
+    }
+
+    private void flush() {
+        while (online && !unsent.isEmpty() && !isStopped()) {
+            unacknowledged.add(unsent.element());
+            write(unsent.remove().xml);
+        }
+    }
+
+    @Override
+    void probe() {
+        write("<r" + SM + "/>");
+        expectInput();
+    }
+
+    @Override
+    void disconnected(String reason) {
+        if (online && !isStopped()) {
+            history.record(name, node(), EventType.LOSES, reason);
+        }
+    }
+
+    @Override
+    void stop() {
+        confirm();
+        super.stop();
+    }
+}

@@ -1,0 +1,87 @@
+package org.trestle.deploy.simulation.workload;
+
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import org.trestle.deploy.history.HistoryEvent.EventType;
+import org.trestle.deploy.simulation.cluster.SimCluster;
+import org.trestle.deploy.simulation.cluster.SimNode;
+import org.trestle.deploy.simulation.runtime.SimSocket;
+import org.trestle.deploy.simulation.runtime.World;
+import org.trestle.xmpp.server.SimulatedServer;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.StartTag;
+
+/** A call bridge with one connection (XEP-0114). */
+final class Component extends Peer {
+    static final String NAME = "bridge";
+    static final String SECRET = "secret-of-the-bridge";
+
+    private final Inbox inbox;
+
+    Component(World world, History history, SimCluster cluster, Inbox inbox) {
+        super(world, history, cluster, NAME);
+        this.inbox = inbox;
+    }
+
+    @Override
+    String address() {
+        return NAME + "." + cluster.domain();
+    }
+
+    @Override
+    SimSocket open(SimNode target) {
+        return target.connect(SimulatedServer::acceptComponent);
+    }
+
+    @Override
+    void connected() {
+        write("<stream:stream xmlns='jabber:component:accept' xmlns:stream='http://etherx.jabber.org/streams' to='"
+                + address() + "'>");
+    }
+
+    @Override
+    void header(StartTag header) {
+        try {
+            byte[] digest = MessageDigest.getInstance("SHA-1")
+                    .digest((header.attribute("id") + SECRET).getBytes(StandardCharsets.UTF_8));
+            write("<handshake>" + HexFormat.of().formatHex(digest) + "</handshake>");
+        } catch (NoSuchAlgorithmException missing) {
+            throw new IllegalStateException(missing);
+        }
+    }
+
+    @Override
+    void element(Element element) {
+        if (element.name().equals("handshake")) {
+            online = true;
+            probe();
+            return;
+        }
+        String reply = inbox.receive(this, element);
+        if (reply != null) {
+            write(reply);
+        }
+    }
+
+    @Override
+    void probe() {
+        write("<iq type='get' id='ping' from='" + address() + "' to='" + cluster.domain()
+                + "'><ping xmlns='urn:xmpp:ping'/></iq>");
+        expectInput();
+    }
+
+    @Override
+    void disconnected(String reason) {
+        if (online && !isStopped()) {
+            history.record(name, node(), EventType.LOSES, reason);
+        }
+    }
+
+    /** A component that gives up on a node before the node is fenced loses what that node still writes to it. */
+    @Override
+    long timeoutMillis() {
+        return 4_500;
+    }
+}

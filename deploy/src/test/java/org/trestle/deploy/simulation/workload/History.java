@@ -1,0 +1,89 @@
+package org.trestle.deploy.simulation.workload;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.trestle.deploy.history.HistoryEvent;
+import org.trestle.deploy.history.HistoryEvent.EventType;
+import org.trestle.deploy.simulation.cluster.ArchiveModel;
+import org.trestle.deploy.simulation.runtime.World;
+
+/** What the users and the operator observe during one run, in the format that the history rules check. */
+public final class History {
+    /** A numbered stanza. Its number is its {@code id} and its body, and is unique in the run. */
+    record Sent(String from, String to, String number) {}
+
+    private final World world;
+    private final List<HistoryEvent> events = new ArrayList<>();
+    private final Map<String, Sent> sent = new HashMap<>();
+
+    public History(World world) {
+        this.world = world;
+    }
+
+    public void record(String actor, Object node, EventType type, String... arguments) {
+        HistoryEvent event =
+                new HistoryEvent(events.size() + 1, micros(), actor, String.valueOf(node), type, List.of(arguments));
+        events.add(event);
+        world.trace(() ->
+                "#" + event.line() + event.toString().substring(event.toString().indexOf(' ')));
+    }
+
+    long micros() {
+        return world.nanos() / 1_000;
+    }
+
+    /** Numbers a stanza, and records that it is sent. */
+    Sent send(String from, Object node, String to, String kind) {
+        Sent stanza = new Sent(from, to, kind + (sent.size() + 1));
+        sent.put(stanza.number, stanza);
+        record(from, node, EventType.SENDS, to, stanza.number);
+        return stanza;
+    }
+
+    @Nullable
+    Sent find(@Nullable String number) {
+        return sent.get(number);
+    }
+
+    /** Records the content of the archives of these accounts and rooms. The keys are their JIDs. */
+    void recordArchives(ArchiveModel archives, Map<String, String> owners) {
+        List<ArchiveModel.Entry> entries = archives.entries();
+        new TreeMap<>(owners).forEach((jid, owner) -> {
+            for (ArchiveModel.Entry entry : entries) {
+                if (entry.owner().equals(jid)) {
+                    String payload = entry.payload();
+                    Sent message =
+                            sent.get(payload.substring(payload.indexOf("<body>") + 6, payload.indexOf("</body>")));
+                    record(
+                            owner,
+                            HistoryEvent.NO_NODE,
+                            EventType.ARCHIVED,
+                            message.from,
+                            message.to,
+                            message.number,
+                            entry.id());
+                    if (owner.equals(Workload.ROOM)) {
+                        // A later occupant can read the message, even if the sessions of all present ones have ended.
+                        record(
+                                "reader",
+                                HistoryEvent.NO_NODE,
+                                EventType.READS_UP,
+                                owner,
+                                message.from,
+                                message.number,
+                                entry.id());
+                    }
+                }
+            }
+            record(owner, HistoryEvent.NO_NODE, EventType.ARCHIVE_ENDS);
+        });
+    }
+
+    public List<HistoryEvent> events() {
+        return events;
+    }
+}
