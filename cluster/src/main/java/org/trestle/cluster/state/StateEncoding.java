@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.io.Varint;
 
 /** The encodings shared by commands and snapshots. Readers check every length before allocating memory. */
 final class StateEncoding {
@@ -23,29 +24,21 @@ final class StateEncoding {
 
     private StateEncoding() {}
 
-    /** Writes a varint: seven bits per byte, least significant first. */
     static void number(DataOutput out, long value) throws IOException {
-        long rest = value;
-        while ((rest & ~0x7FL) != 0) {
-            out.writeByte((int) ((rest & 0x7F) | 0x80));
-            rest >>>= 7;
-        }
-        out.writeByte((int) rest);
+        Varint.write(value, out, DataOutput::writeByte);
     }
 
     static long number(DataInput in, long limit) throws IOException {
-        long value = 0;
-        for (int shift = 0; shift < 63; shift += 7) {
-            int read = in.readUnsignedByte();
-            value |= (long) (read & 0x7F) << shift;
-            if (read < 0x80) {
-                if (value > limit) {
-                    throw new MalformedException(value + " is more than " + limit);
-                }
-                return value;
-            }
+        long value;
+        try {
+            value = Varint.readNonNegative(in, DataInput::readByte);
+        } catch (IllegalArgumentException tooLong) {
+            throw new MalformedException("a number of more than 63 bits");
         }
-        throw new MalformedException("a number of more than 63 bits");
+        if (value > limit) {
+            throw new MalformedException(value + " is more than " + limit);
+        }
+        return value;
     }
 
     static int count(DataInput in, int limit) throws IOException {

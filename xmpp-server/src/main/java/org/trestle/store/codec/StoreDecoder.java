@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.io.Varint;
 import org.trestle.store.ArchiveIdentifier;
 
 /**
@@ -21,15 +22,14 @@ public final class StoreDecoder {
     }
 
     public long number() {
-        long value = 0;
-        for (int shift = 0; shift < Long.SIZE && position < input.length; shift += 7) {
-            byte next = input[position++];
-            value |= (next & 0x7FL) << shift;
-            if (next >= 0) {
-                return value;
-            }
+        return Varint.read(this, StoreDecoder::nextByte);
+    }
+
+    private byte nextByte() {
+        if (position == input.length) {
+            throw new IllegalArgumentException("a number is truncated");
         }
-        throw new IllegalArgumentException("a number is truncated or too long");
+        return input[position++];
     }
 
     public boolean flag() {

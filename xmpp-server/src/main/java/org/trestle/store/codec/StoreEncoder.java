@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.io.Varint;
 import org.trestle.store.ArchiveIdentifier;
 
 /** Writes the fields that {@link StoreDecoder} reads. */
@@ -16,15 +17,10 @@ public final class StoreEncoder {
         buffer = new byte[expectedBytes];
     }
 
-    /** Writes a varint: seven bits per byte, least significant first. A negative number takes ten bytes. */
+    /** Writes a {@link Varint}, which may be negative. */
     public StoreEncoder number(long value) {
-        reserve(10);
-        long rest = value;
-        while ((rest & ~0x7FL) != 0) {
-            buffer[size++] = (byte) (rest | 0x80);
-            rest >>>= 7;
-        }
-        buffer[size++] = (byte) rest;
+        reserve(Varint.MAX_BYTES);
+        Varint.write(value, this, (encoder, next) -> encoder.buffer[encoder.size++] = (byte) next);
         return this;
     }
 

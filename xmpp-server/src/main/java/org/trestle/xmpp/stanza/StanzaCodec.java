@@ -3,6 +3,7 @@ package org.trestle.xmpp.stanza;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.io.Varint;
 import org.trestle.xmpp.jid.Jid;
 
 /**
@@ -107,23 +108,10 @@ public final class StanzaCodec {
 
     /** Writes a varint. {@code value} must not be negative. */
     public static void number(ByteBuf out, long value) {
-        long rest = value;
-        while (rest > 0x7f) {
-            out.writeByte((int) (rest & 0x7f) | 0x80);
-            rest >>>= 7;
-        }
-        out.writeByte((int) rest);
+        Varint.write(value, out, ByteBuf::writeByte);
     }
 
     public static long number(ByteBuf in) {
-        long value = 0;
-        for (int shift = 0; shift < 63; shift += 7) {
-            int part = in.readByte();
-            value |= (long) (part & 0x7f) << shift;
-            if (part >= 0) {
-                return value;
-            }
-        }
-        throw new IllegalArgumentException("number too long");
+        return Varint.readNonNegative(in, ByteBuf::readByte);
     }
 }
