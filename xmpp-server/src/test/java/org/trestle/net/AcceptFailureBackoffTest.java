@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.io.AcceptBackoff;
 
 final class AcceptFailureBackoffTest {
     private final EnumMetricCounters<ListenerConnectionLimiter.Event> counters =
@@ -46,21 +47,21 @@ final class AcceptFailureBackoffTest {
     @Test
     void backsOffExponentially() {
         port.freezeTime();
-        for (Duration rest = AcceptFailureBackoff.MIN_BACKOFF;
-                rest.compareTo(AcceptFailureBackoff.MAX_BACKOFF) < 0;
+        for (Duration rest = AcceptBackoff.MIN_PAUSE;
+                rest.compareTo(AcceptBackoff.MAX_PAUSE) < 0;
                 rest = rest.multipliedBy(2)) {
             fails();
             assertBackoff(rest);
         }
         fails();
-        assertBackoff(AcceptFailureBackoff.MAX_BACKOFF);
+        assertBackoff(AcceptBackoff.MAX_PAUSE);
         fails();
-        assertBackoff(AcceptFailureBackoff.MAX_BACKOFF);
+        assertBackoff(AcceptBackoff.MAX_PAUSE);
         assertEquals(8, counters.total(ListenerConnectionLimiter.Event.ACCEPT_FAILED));
         port.writeInbound("a connection");
         assertNotNull(port.readInbound());
         fails();
-        assertBackoff(AcceptFailureBackoff.MIN_BACKOFF);
+        assertBackoff(AcceptBackoff.MIN_PAUSE);
     }
 
     @Test
@@ -68,9 +69,9 @@ final class AcceptFailureBackoffTest {
         port.freezeTime();
         fails();
         fails();
-        assertBackoff(AcceptFailureBackoff.MIN_BACKOFF);
+        assertBackoff(AcceptBackoff.MIN_PAUSE);
         fails();
-        assertBackoff(AcceptFailureBackoff.MIN_BACKOFF.multipliedBy(2));
+        assertBackoff(AcceptBackoff.MIN_PAUSE.multipliedBy(2));
     }
 
     @Test

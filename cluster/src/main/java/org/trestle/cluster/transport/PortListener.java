@@ -14,9 +14,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.io.AcceptBackoff;
+import org.trestle.cluster.io.AcceptBackoffHandler;
 
 /** Binds the cluster port and passes every connection to a {@link SniSelector}. */
 final class PortListener {
+    /** Keeps the logger name that operators know from earlier releases. */
+    private static final Logger ACCEPT_LOG = LoggerFactory.getLogger("org.trestle.cluster.transport.AcceptTrouble");
+
     private final PeerLinkDependencies context;
     private final InboundConnections accepted;
     private final JoiningNodeAdmission joinAdmission;
@@ -54,7 +61,7 @@ final class PortListener {
                 .childOption(
                         ChannelOption.WRITE_BUFFER_WATER_MARK,
                         new WriteBufferWaterMark(OutboundConnection.HIGH_WATER / 4, OutboundConnection.HIGH_WATER))
-                .handler(new AcceptBackoff())
+                .handler(new AcceptBackoffHandler(new AcceptBackoff(ACCEPT_LOG, "cluster connections"), () -> {}))
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {

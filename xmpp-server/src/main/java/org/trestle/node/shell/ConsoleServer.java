@@ -14,6 +14,7 @@ import java.nio.file.attribute.UserPrincipal;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
@@ -23,6 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import jdk.net.ExtendedSocketOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.io.AcceptBackoff;
 
 /**
  * The node's side of the console. It listens on {@code admin.sock} and runs each command on a thread of its own bounded
@@ -55,7 +57,8 @@ public final class ConsoleServer implements AutoCloseable {
     private final ServerSocketChannel listener;
     private final ThreadPoolExecutor executor;
     private final Semaphore permits;
-    private final ConsoleAcceptBackoff backoff = new ConsoleAcceptBackoff();
+    private final AcceptBackoff backoff = new AcceptBackoff(log, "console commands");
+    private final CountDownLatch closed = new CountDownLatch(1);
     private final ConsoleFileDescriptorReserve reserve = new ConsoleFileDescriptorReserve();
     private final Set<SocketChannel> open = ConcurrentHashMap.newKeySet();
 
@@ -106,7 +109,7 @@ public final class ConsoleServer implements AutoCloseable {
         while (listener.isOpen()) {
             try {
                 SocketChannel channel = listener.accept();
-                backoff.accepted();
+                backoff.accepted(socket);
                 if (isAuthorized(channel)) {
                     open.add(channel);
                     dispatch(channel);
@@ -116,11 +119,20 @@ public final class ConsoleServer implements AutoCloseable {
             } catch (AsynchronousCloseException closing) {
                 return;
             } catch (IOException failed) {
-                Duration rest = backoff.failed(failed);
-                if (!releaseSpareDescriptor()) {
-                    backoff.pause(rest);
+                Duration rest = backoff.failed(socket, failed);
+                if (!releaseSpareDescriptor() && isClosedWithin(rest)) {
+                    return;
                 }
             }
+        }
+    }
+
+    private boolean isClosedWithin(Duration time) {
+        try {
+            return closed.await(time.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            return true;
         }
     }
 
@@ -188,7 +200,7 @@ public final class ConsoleServer implements AutoCloseable {
     /** Stops listening and interrupts the commands that are still running. */
     @Override
     public void close() {
-        backoff.close();
+        closed.countDown();
         try {
             listener.close();
             reserve.close();
