@@ -3,23 +3,14 @@ package org.trestle.xmpp.stream.transport.tcp;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.EventLoop;
-import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
-import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.budget.Priority;
 import org.trestle.net.ListenerConnectionLimiter;
-import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
-import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stream.BufferUsageListener;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.ServerHeader;
 import org.trestle.xmpp.stream.StanzaWrittenListener;
@@ -30,33 +21,23 @@ import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
 import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.StreamProtocolHandler;
-import org.trestle.xmpp.stream.StreamTransport;
 import org.trestle.xmpp.stream.TransportSecurity;
-import org.trestle.xmpp.stream.transport.ChannelEventLoopMover;
-import org.trestle.xmpp.stream.transport.InboundFlowController;
-import org.trestle.xmpp.stream.transport.OutputBatcher;
+import org.trestle.xmpp.stream.transport.ChannelStreamTransport;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Token;
 import org.trestle.xmpp.xml.Tokenizer;
 import org.trestle.xmpp.xml.XmlLimits;
 
 /** Transports a stream over TCP, as one XML document in each direction (RFC 6120 4). */
-public final class TcpTransport extends ChannelInboundHandlerAdapter implements StreamTransport {
+public final class TcpTransport extends ChannelStreamTransport {
     private static final Logger LOG = LoggerFactory.getLogger(TcpTransport.class);
 
     private final ConnectionPeer peer;
-    private final StreamLimits limits;
-    private final StreamCounters counters;
-    private final ListenerConnectionLimiter.Ticket ticket;
     private final LoginListener logins;
     private final TcpTransportSecurity security;
     private final StreamLifecycleHandler stream;
     private final Tokenizer tokenizer;
-    private final InboundFlowController input;
-    private final OutputBatcher output = new OutputBatcher(this::context, false);
 
-    private @Nullable ChannelHandlerContext context;
-    private @Nullable ConnectionBufferLimiter guard;
     private XmlLimits xmlLimits;
 
     public TcpTransport(
@@ -67,47 +48,28 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
             TlsHandlerFactory tls,
             LoginListener logins,
             Function<StreamLifecycleHandler, StreamProtocolHandler> protocol) {
+        super(limits, counters, ticket, false);
         this.peer = peer;
-        this.limits = limits;
-        this.counters = counters;
-        this.ticket = ticket;
         this.logins = logins;
         this.security = new TcpTransportSecurity(this, tls);
         this.stream = new StreamLifecycleHandler(this, limits, counters, protocol);
         this.xmlLimits = limits.beforeAuthentication();
         this.tokenizer = new Tokenizer(xmlLimits);
-        this.input = new InboundFlowController(this::next, stream::receive, this::read);
     }
 
+    @Override
     public StreamLifecycleHandler stream() {
         return stream;
     }
 
-    ChannelHandlerContext context() {
-        ChannelHandlerContext current = context;
-        if (current == null) {
-            throw new IllegalStateException("the stream is not attached to a channel yet");
-        }
-        return current;
-    }
-
-    private @Nullable Token next() {
-        Token token = tokenizer.next();
-        if (token == null && guard != null) {
-            guard.update();
-        }
-        return token;
-    }
-
-    private void read(boolean on) {
-        context().channel().config().setAutoRead(on);
+    @Override
+    protected @Nullable Token nextToken() {
+        return tokenizer.next();
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-        this.context = context;
-        guard = ConnectionBufferLimiter.install(context.channel(), limits.buffers());
-        guard.measure(tokenizer::capacity);
+        attach(context, tokenizer::capacity);
         stream.connected();
     }
 
@@ -121,31 +83,6 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
             in.release();
         }
         input.drain();
-    }
-
-    @Override
-    public void channelReadComplete(ChannelHandlerContext context) {
-        output.flushBatch();
-        context.fireChannelReadComplete();
-    }
-
-    @Override
-    public void channelWritabilityChanged(ChannelHandlerContext context) {
-        if (writable()) {
-            stream.writableAgain();
-        }
-        context.fireChannelWritabilityChanged();
-    }
-
-    @Override
-    public void channelInactive(ChannelHandlerContext context) {
-        output.release();
-        input.stop();
-        try {
-            stream.disconnected();
-        } finally {
-            ticket.release();
-        }
     }
 
     @Override
@@ -169,23 +106,8 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
         context.fireUserEventTriggered(event);
     }
 
-    @Override
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        if (cause instanceof IOException || cause instanceof DecoderException) {
-            LOG.debug("connection lost: peer={} why={}", peer, why(cause));
-            context.close();
-        } else {
-            stream.failed(cause);
-        }
-    }
-
     private static @Nullable String why(@Nullable Throwable cause) {
         return cause == null ? null : cause.getMessage();
-    }
-
-    @Override
-    public EventLoop loop() {
-        return context().channel().eventLoop();
     }
 
     @Override
@@ -210,34 +132,8 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
     }
 
     @Override
-    public void sendXml(String xml) {
-        output.xml(xml);
-        dropIfNotReading();
-    }
-
-    @Override
-    public void send(Stanza stanza) {
-        output.stanza(stanza);
-        dropIfNotReading();
-    }
-
-    private void dropIfNotReading() {
-        if (output.waiting() > limits.maxWaiting()) {
-            counters.count(Event.SLOW_PEER_DROPPED);
-            LOG.debug("disconnecting a peer that does not read its output: peer={}", peer);
-            // No stream error is sent, because the peer would not read it.
-            abort();
-        }
-    }
-
-    @Override
     public void watch(StanzaWrittenListener watch) {
         output.watch(watch);
-    }
-
-    @Override
-    public void flush() {
-        output.flushBatch();
     }
 
     @Override
@@ -257,68 +153,14 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
         output.flush().addListener(ChannelFutureListener.CLOSE);
     }
 
-    @Override
-    public void abort() {
-        context().close();
-    }
-
-    @Override
-    public void discard() {
-        output.discard();
-    }
-
-    @Override
-    public void watchBuffers(BufferUsageListener watch) {
-        output.watchBuffers(watch);
-    }
-
-    @Override
-    public boolean writable() {
-        return context().channel().isWritable();
-    }
-
-    @Override
-    public boolean receivedSinceLastCheck() {
-        return input.receivedSinceLastCheck();
-    }
-
     /** Returns the number of input bytes that follow the current element and have not been parsed yet. */
     int buffered() {
         return tokenizer.buffered();
     }
 
     @Override
-    public void reading(boolean on) {
-        input.wanted(on);
-        if (on && !input.isDraining()) {
-            stream.later(input::drain);
-        }
-    }
-
-    @Override
-    public void suspendInput() {
-        input.suspend();
-    }
-
-    @Override
-    public void resumeInput() {
-        input.resume();
-    }
-
-    @Override
-    public void priority(Priority priority) {
-        if (guard != null) {
-            guard.charge(ConnectionBufferLimiter.Output.SESSION);
-            guard.priority(priority);
-        }
-    }
-
-    @Override
     public void authenticated() {
-        if (guard != null) {
-            guard.priority(Priority.ANONYMOUS);
-        }
-        ticket.authenticated();
+        super.authenticated();
         xmlLimits = limits.afterAuthentication();
         tokenizer.withLimits(xmlLimits);
     }
@@ -334,11 +176,5 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
     @Override
     public void restart() {
         tokenizer.restart(xmlLimits);
-    }
-
-    @Override
-    public CompletionStage<Void> moveTo(EventLoop target) {
-        output.flushBatch();
-        return ChannelEventLoopMover.of(context().channel(), target);
     }
 }

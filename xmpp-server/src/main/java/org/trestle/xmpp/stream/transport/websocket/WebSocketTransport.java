@@ -2,69 +2,46 @@ package org.trestle.xmpp.stream.transport.websocket;
 
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.EventLoop;
-import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import io.netty.util.ReferenceCountUtil;
-import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.trestle.cluster.budget.Priority;
 import org.trestle.net.ListenerConnectionLimiter;
-import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.http.WebSocketMessageAssembler;
 import org.trestle.net.peer.ConnectionPeer;
-import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stream.BufferUsageListener;
 import org.trestle.xmpp.stream.PerPortStreamRegistry;
 import org.trestle.xmpp.stream.ServerHeader;
-import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
 import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.StreamProtocolHandler;
-import org.trestle.xmpp.stream.StreamTransport;
 import org.trestle.xmpp.stream.TransportSecurity;
-import org.trestle.xmpp.stream.transport.ChannelEventLoopMover;
+import org.trestle.xmpp.stream.transport.ChannelStreamTransport;
 import org.trestle.xmpp.stream.transport.HttpTransportSecurity;
-import org.trestle.xmpp.stream.transport.InboundFlowController;
-import org.trestle.xmpp.stream.transport.OutputBatcher;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Token;
 import org.trestle.xmpp.xml.XmlWriter;
 
 /** Transports a stream over a WebSocket, with one XML document per message (RFC 7395). */
-public final class WebSocketTransport extends ChannelInboundHandlerAdapter implements StreamTransport {
+public final class WebSocketTransport extends ChannelStreamTransport {
     /** The path of the WebSocket endpoint. */
     public static final String PATH = "/xmpp-websocket";
 
-    private static final Logger LOG = LoggerFactory.getLogger(WebSocketTransport.class);
     private static final String FRAMING = " xmlns='" + WebSocketFrameParser.FRAMING + "'";
 
     /** The closing element, in exactly the form that some clients compare character by character. */
     private static final String CLOSE = "<close xmlns=\"" + WebSocketFrameParser.FRAMING + "\" />";
 
     private final HttpTransportSecurity client;
-    private final StreamLimits limits;
     private final PerPortStreamRegistry endpoint;
-    private final ListenerConnectionLimiter.Ticket ticket;
     private final Runnable onAuthenticated;
     private final StreamLifecycleHandler stream;
     private final WebSocketFrameParser elements;
-    private final InboundFlowController input;
-    private final OutputBatcher output = new OutputBatcher(this::context, true);
-
-    private @Nullable ChannelHandlerContext context;
-    private @Nullable ConnectionBufferLimiter guard;
 
     /** @param onAuthenticated called when the client has authenticated */
     public WebSocketTransport(
@@ -74,48 +51,28 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
             ListenerConnectionLimiter.Ticket ticket,
             Runnable onAuthenticated,
             Function<StreamLifecycleHandler, StreamProtocolHandler> protocol) {
+        super(limits, endpoint.counters(), ticket, true);
         this.client = client;
-        this.limits = limits;
         this.endpoint = endpoint;
-        this.ticket = ticket;
         this.onAuthenticated = onAuthenticated;
         this.stream = new StreamLifecycleHandler(this, limits, endpoint.counters(), protocol);
         this.elements = new WebSocketFrameParser(limits.beforeAuthentication());
-        this.input = new InboundFlowController(this::next, stream::receive, this::read);
     }
 
+    @Override
     public StreamLifecycleHandler stream() {
         return stream;
     }
 
-    private ChannelHandlerContext context() {
-        ChannelHandlerContext current = context;
-        if (current == null) {
-            throw new IllegalStateException("the stream is not attached to a channel yet");
-        }
-        return current;
+    @Override
+    protected @Nullable Token nextToken() {
+        return elements.next();
     }
-
-    private @Nullable Token next() {
-        Token token = elements.next();
-        if (token == null && guard != null) {
-            guard.update();
-        }
-        return token;
-    }
-
-    private void read(boolean on) {
-        context().channel().config().setAutoRead(on);
-    }
-
-    // The following methods handle netty channel events.
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-        this.context = context;
-        guard = ConnectionBufferLimiter.install(context.channel(), limits.buffers());
         WebSocketMessageAssembler messages = context.pipeline().get(WebSocketMessageAssembler.class);
-        guard.measure(() -> elements.bufferedBytes() + (messages == null ? 0 : messages.bufferedBytes()));
+        attach(context, () -> elements.bufferedBytes() + (messages == null ? 0 : messages.bufferedBytes()));
         context.channel().config().setWriteBufferWaterMark(limits.waterMark());
         stream.connected();
         if (!endpoint.add(stream)) {
@@ -138,44 +95,15 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     }
 
     @Override
-    public void channelReadComplete(ChannelHandlerContext context) {
-        output.flushBatch();
-        context.fireChannelReadComplete();
-    }
-
-    @Override
-    public void channelWritabilityChanged(ChannelHandlerContext context) {
-        if (writable()) {
-            stream.writableAgain();
-        }
-        context.fireChannelWritabilityChanged();
-    }
-
-    @Override
     public void channelInactive(ChannelHandlerContext context) {
         elements.discard();
-        output.release();
-        input.stop();
         endpoint.remove(stream);
         try {
-            stream.disconnected();
+            super.channelInactive(context);
         } finally {
-            ticket.release();
             context.fireChannelInactive();
         }
     }
-
-    @Override
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        if (cause instanceof IOException || cause instanceof DecoderException) {
-            LOG.debug("connection lost: peer={} why={}", client.peer(), cause.getMessage());
-            context.close();
-        } else {
-            stream.failed(cause);
-        }
-    }
-
-    // The following methods send output.
 
     /** Sends the stream header. Nothing may precede {@code <open}, because some clients match the raw text. */
     @Override
@@ -184,31 +112,6 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
         if (features != null) {
             output.xml(StreamLevelXmlBuilder.standalone(StreamLevelXmlBuilder.features(features)));
         }
-    }
-
-    @Override
-    public void sendXml(String xml) {
-        output.xml(xml);
-        dropIfNotReading();
-    }
-
-    @Override
-    public void send(Stanza stanza) {
-        output.stanza(stanza);
-        dropIfNotReading();
-    }
-
-    private void dropIfNotReading() {
-        if (output.waiting() > limits.maxWaiting()) {
-            endpoint.counters().count(Event.SLOW_PEER_DROPPED);
-            LOG.debug("disconnecting a peer that does not read its output: peer={}", client.peer());
-            abort();
-        }
-    }
-
-    @Override
-    public void flush() {
-        output.flushBatch();
     }
 
     /**
@@ -253,28 +156,6 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     }
 
     @Override
-    public void abort() {
-        context().close();
-    }
-
-    @Override
-    public void discard() {
-        output.discard();
-    }
-
-    @Override
-    public void watchBuffers(BufferUsageListener watch) {
-        output.watchBuffers(watch);
-    }
-
-    // The following methods report the transport's state and control its input.
-
-    @Override
-    public EventLoop loop() {
-        return context().channel().eventLoop();
-    }
-
-    @Override
     public ConnectionPeer peer() {
         return client.peer();
     }
@@ -285,47 +166,8 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     }
 
     @Override
-    public boolean writable() {
-        return context().channel().isWritable();
-    }
-
-    @Override
-    public boolean receivedSinceLastCheck() {
-        return input.receivedSinceLastCheck();
-    }
-
-    @Override
-    public void reading(boolean on) {
-        input.wanted(on);
-        if (on && !input.isDraining()) {
-            stream.later(input::drain);
-        }
-    }
-
-    @Override
-    public void suspendInput() {
-        input.suspend();
-    }
-
-    @Override
-    public void resumeInput() {
-        input.resume();
-    }
-
-    @Override
-    public void priority(Priority priority) {
-        if (guard != null) {
-            guard.charge(ConnectionBufferLimiter.Output.SESSION);
-            guard.priority(priority);
-        }
-    }
-
-    @Override
     public void authenticated() {
-        if (guard != null) {
-            guard.priority(Priority.ANONYMOUS);
-        }
-        ticket.authenticated();
+        super.authenticated();
         onAuthenticated.run();
         elements.withLimits(limits.afterAuthentication());
     }
@@ -333,11 +175,5 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     @Override
     public void restart() {
         elements.restart();
-    }
-
-    @Override
-    public CompletionStage<Void> moveTo(EventLoop target) {
-        output.flushBatch();
-        return ChannelEventLoopMover.of(context().channel(), target);
     }
 }
