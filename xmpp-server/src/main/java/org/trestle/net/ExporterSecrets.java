@@ -8,10 +8,10 @@ import io.netty.internal.tcnative.SSLContext;
 import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.BoundedMap;
 
 /**
  * Captures the TLS exporter secrets of BoringSSL connections. BoringSSL's Java binding has no API for exporting keying
@@ -32,14 +32,7 @@ public final class ExporterSecrets implements KeyLogCallback {
     private static final int MAX_SECRETS = 4096;
 
     /** The captured exporter secrets. The key is the native pointer of the BoringSSL connection. */
-    private final Map<Long, byte[]> secrets = new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Long, byte[]> eldest) {
-            return size() > MAX_SECRETS;
-        }
-    };
+    private final Map<Long, byte[]> secrets = BoundedMap.fifo(MAX_SECRETS);
 
     private ExporterSecrets() {}
 

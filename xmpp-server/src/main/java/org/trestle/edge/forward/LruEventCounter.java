@@ -3,10 +3,10 @@ package org.trestle.edge.forward;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.trestle.cluster.budget.BoundedMap;
 import org.trestle.edge.protocol.EdgeStatusReport.Activity;
 
 /**
@@ -16,16 +16,13 @@ import org.trestle.edge.protocol.EdgeStatusReport.Activity;
 final class LruEventCounter {
     private static final int MAX_LABELS = 10;
 
-    private final Map<String, Latest> byLabel = new LinkedHashMap<>();
+    private final Map<String, Latest> byLabel = BoundedMap.fifo(MAX_LABELS);
 
     private record Latest(InetAddress peer, long count, long nanos) {}
 
     void record(String label, InetAddress peer) {
         Latest before = byLabel.remove(label);
         byLabel.put(label, new Latest(peer, before == null ? 1 : before.count() + 1, System.nanoTime()));
-        if (byLabel.size() > MAX_LABELS) {
-            byLabel.remove(byLabel.keySet().iterator().next());
-        }
     }
 
     /** Returns the event count and the latest event of each label, most recently used label first. */

@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Marker;
+import org.trestle.cluster.budget.BoundedMap;
 import org.trestle.cluster.budget.KeyedRateLimiter;
 import org.trestle.cluster.budget.LimitedRate;
 
@@ -69,7 +70,7 @@ final class LogLimiter extends TurboFilter {
 
     /** The token buckets of one logger's statements. */
     private final class Statements {
-        private final Map<Statement, KeyedRateLimiter> recent = new LinkedHashMap<>(16, 0.75f, true);
+        private final Map<Statement, KeyedRateLimiter> recent = BoundedMap.lru(MAX_FORMATS_PER_LOGGER);
         private final Map<Rate, KeyedRateLimiter> unseen = new EnumMap<>(Rate.class);
 
         boolean admit(Statement statement, int cost) {
@@ -79,9 +80,6 @@ final class LogLimiter extends TurboFilter {
                     if (!unseen.computeIfAbsent(statement.rate(), this::newBucket)
                             .tryAcquire("", cost)) {
                         return false;
-                    }
-                    if (recent.size() >= MAX_FORMATS_PER_LOGGER) {
-                        recent.remove(recent.keySet().iterator().next());
                     }
                     bucket = newBucket(statement.rate());
                     recent.put(statement, bucket);

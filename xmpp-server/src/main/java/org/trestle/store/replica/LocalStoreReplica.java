@@ -6,7 +6,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.cluster.budget.BoundedMap;
 import org.trestle.store.StoreException;
 import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.SequencedOperation;
@@ -49,7 +49,7 @@ public final class LocalStoreReplica {
 
     private final StoreFiles files;
     private final ReplicaCondition condition = new ReplicaCondition();
-    private final Map<Long, ReplicaDigest> probed = new LinkedHashMap<>();
+    private final Map<Long, ReplicaDigest> probed = BoundedMap.fifo(MAX_PROBED_DIGESTS);
     private final List<SequencedOperation> uncommitted = new ArrayList<>();
     private long uncommittedBytes;
     private long lastCommit = System.nanoTime();
@@ -197,9 +197,6 @@ public final class LocalStoreReplica {
             probed.put(probe.id(), run(copy -> digest(probe.range())));
         } catch (IOException | SQLException | RuntimeException cause) {
             LOG.debug("cannot compute a digest", cause);
-        }
-        if (probed.size() > MAX_PROBED_DIGESTS) {
-            probed.remove(probed.keySet().iterator().next());
         }
     }
 

@@ -2,11 +2,9 @@ package org.trestle.store.sqlite;
 
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.BoundedMap;
 import org.trestle.store.ArchiveIdentifier;
 
 /** The table of archives with their sizes. Recently used rows are cached, and their counters are written back lazily. */
@@ -39,7 +37,7 @@ final class ArchiveCatalog {
     }
 
     private final SqliteDatabase database;
-    private final Map<ArchiveIdentifier, Counters> cache = new LinkedHashMap<>(64, 0.75f, true);
+    private final BoundedMap<ArchiveIdentifier, Counters> cache = BoundedMap.lru(MAX_CACHED_ARCHIVES);
 
     ArchiveCatalog(SqliteDatabase database) {
         this.database = database;
@@ -52,8 +50,7 @@ final class ArchiveCatalog {
             archive = database.first(
                     SELECT + "WHERE detached = 0 AND owner = ? AND name = ?", Counters::new, name.owner(), name.name());
             if (archive != null) {
-                evictIfFull();
-                cache.put(name, archive);
+                cache(name, archive);
             }
         }
         return archive;
@@ -149,11 +146,11 @@ final class ArchiveCatalog {
         }
     }
 
-    private void evictIfFull() throws SQLException {
-        if (cache.size() >= MAX_CACHED_ARCHIVES) {
-            Iterator<Counters> eldest = cache.values().iterator();
-            save(eldest.next());
-            eldest.remove();
+    private void cache(ArchiveIdentifier name, Counters archive) throws SQLException {
+        Counters evicted = cache.nextEviction();
+        if (evicted != null) {
+            save(evicted);
         }
+        cache.put(name, archive);
     }
 }

@@ -21,6 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.budget.BoundedMap;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.net.AcceptFailureBackoff;
 import org.trestle.net.EnumMetricCounters;
@@ -64,12 +65,7 @@ final class FederationPortListener {
             new EnumMetricCounters<>(ListenerConnectionLimiter.Event.class);
     private final PeerLogLimiter warnings = new PeerLogLimiter();
     private final Set<ServerConnection> negotiating = new HashSet<>();
-    private final Map<String, String> refusals = new LinkedHashMap<>() {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, String> eldest) {
-            return size() > MAX_REMEMBERED_REFUSALS;
-        }
-    };
+    private final Map<String, String> refusals = BoundedMap.fifo(MAX_REMEMBERED_REFUSALS);
     private ListenerConnectionLimiter admission;
     private int admissionLimit;
     private boolean accepting;

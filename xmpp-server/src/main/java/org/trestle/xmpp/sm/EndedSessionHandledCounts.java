@@ -1,8 +1,8 @@
 package org.trestle.xmpp.sm;
 
-import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.BoundedMap;
 import org.trestle.xmpp.jid.BareJid;
 
 /**
@@ -17,12 +17,7 @@ public final class EndedSessionHandledCounts {
 
     /** @param maxSessions the number of sessions to remember */
     public EndedSessionHandledCounts(int maxSessions) {
-        byId = new LinkedHashMap<>() {
-            @Override
-            protected boolean removeEldestEntry(Map.Entry<String, EndedSession> eldest) {
-                return size() > maxSessions;
-            }
-        };
+        byId = BoundedMap.fifo(maxSessions);
     }
 
     void add(String id, BareJid account, int handledCount) {

@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -23,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.BoundedMap;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.DurationText;
@@ -53,7 +53,7 @@ public final class ReachabilityReportStore {
      * The tokens that currently authorize a probe to submit a report. Maps each token's hash to its time of issue,
      * oldest first. Guarded by its own monitor.
      */
-    private final Map<String, Long> tokens = new LinkedHashMap<>();
+    private final Map<String, Long> tokens = BoundedMap.fifo(MAX_TOKENS);
 
     private record StoredReport(OutsideReport report, long finishedNanos) {}
 
@@ -175,9 +175,6 @@ public final class ReachabilityReportStore {
     private void addToken(String hash) {
         synchronized (tokens) {
             tokens.put(hash, parts.nanos().getAsLong());
-            if (tokens.size() > MAX_TOKENS) {
-                tokens.remove(tokens.keySet().iterator().next());
-            }
         }
     }
 

@@ -2,8 +2,8 @@ package org.trestle.xmpp.endpoint.duplicate;
 
 import io.netty.buffer.ByteBuf;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.Map;
+import org.trestle.cluster.budget.BoundedMap;
 import org.trestle.xmpp.stanza.StanzaCodec;
 
 /**
@@ -35,12 +35,7 @@ public final class DuplicateFilter {
         long receivedBits;
     }
 
-    private final Map<String, Window> bySender = new LinkedHashMap<>(4, 0.75f, true) {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Window> eldest) {
-            return size() > MAX_SENDERS;
-        }
-    };
+    private final Map<String, Window> bySender = BoundedMap.lru(MAX_SENDERS);
 
     private final boolean olderIsNew;
 

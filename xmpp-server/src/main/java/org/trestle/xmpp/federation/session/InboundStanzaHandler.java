@@ -2,13 +2,13 @@ package org.trestle.xmpp.federation.session;
 
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.BoundedMap;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.xmpp.endpoint.PendingCommits;
 import org.trestle.xmpp.federation.policy.DomainPair;
@@ -71,12 +71,7 @@ final class InboundStanzaHandler {
     /** Maps each authenticated remote domain to the principal whose rate limit and quota it uses. */
     private final Map<String, Principal> domains = new HashMap<>(2);
 
-    private final Map<Jid, FederatedStanzaSender> serviceSenders = new LinkedHashMap<>(4, 0.75f, true) {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Jid, FederatedStanzaSender> eldest) {
-            return size() > MAX_CACHED_SENDERS;
-        }
-    };
+    private final Map<Jid, FederatedStanzaSender> serviceSenders = BoundedMap.lru(MAX_CACHED_SENDERS);
     private FederatedStanzaSender streamSender;
     private volatile String sequenceId = "";
     private int received;

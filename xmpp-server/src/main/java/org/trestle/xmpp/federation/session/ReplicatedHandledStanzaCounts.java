@@ -4,7 +4,6 @@ import io.netty.channel.EventLoop;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -14,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.budget.BoundedMap;
 
 /**
  * Keeps the handled counts (XEP-0198 5) of resumable inbound streams from other servers. Each count is replicated to
@@ -40,12 +40,7 @@ public final class ReplicatedHandledStanzaCounts {
     private final EventLoop loop;
     private final Replication replication;
     private final Map<String, ServerSession> live = new HashMap<>();
-    private final Map<String, Integer> counts = new LinkedHashMap<>(16, 0.75f, true) {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Integer> eldest) {
-            return size() > MAX_STREAMS;
-        }
-    };
+    private final Map<String, Integer> counts = BoundedMap.lru(MAX_STREAMS);
 
     public ReplicatedHandledStanzaCounts(Cluster cluster, EventLoop loop, Replication replication) {
         this.cluster = cluster;

@@ -3,7 +3,6 @@ package org.trestle.xmpp.feature.jitsi.token;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -11,6 +10,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.BoundedMap;
 
 /**
  * Caches key files by URL, and lets all logins that need the same file share one download. Thread-safe.
@@ -46,8 +46,8 @@ final class PublicKeyCache {
     private final Function<URI, CompletionStage<KeyLookupResult>> downloader;
     private final LongSupplier nanos;
     private final ReentrantLock lock = new ReentrantLock();
-    private final Map<URI, Entry> found = new LinkedHashMap<>(16, 0.75f, true);
-    private final Map<URI, Entry> failures = new LinkedHashMap<>();
+    private final Map<URI, Entry> found = BoundedMap.lru(MAX_FILES);
+    private final Map<URI, Entry> failures = BoundedMap.fifo(MAX_FILES);
     private final Map<URI, Download> downloads = new HashMap<>();
     private int waiting;
 
@@ -124,9 +124,6 @@ final class PublicKeyCache {
             }
             Map<URI, Entry> table = result instanceof KeyLookupResult.Found ? found : failures;
             table.put(address, new Entry(result, nanos.getAsLong()));
-            if (table.size() > MAX_FILES) {
-                table.remove(table.keySet().iterator().next());
-            }
             return staleOr(found.get(address), result);
         } finally {
             lock.unlock();

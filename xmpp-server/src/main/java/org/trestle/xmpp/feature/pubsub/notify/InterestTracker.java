@@ -1,7 +1,6 @@
 package org.trestle.xmpp.feature.pubsub.notify;
 
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -9,6 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.BoundedMap;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -71,7 +71,7 @@ public final class InterestTracker {
      * A cache of the "+notify" node lists of verified entity capabilities, least recently used first. Guarded by
      * itself.
      */
-    private final Map<String, NotificationInterests> verified = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<String, NotificationInterests> verified = BoundedMap.lru(MAX_CACHED_CAPABILITIES);
 
     public InterestTracker(
             FeatureContext context,
@@ -128,9 +128,6 @@ public final class InterestTracker {
         if (EntityCapabilities.verifies(key, info)) {
             synchronized (verified) {
                 verified.put(key, interests);
-                if (verified.size() > MAX_CACHED_CAPABILITIES) {
-                    verified.remove(verified.keySet().iterator().next());
-                }
             }
         }
         ClientSession session = scheduler.localSession(from);
