@@ -1,5 +1,9 @@
 package org.trestle;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.trestle.architecture.ArchitectureRules;
@@ -36,7 +40,21 @@ final class ArchitectureTest {
                 .hasNoSynchronizedMethods()
                 .usesNoDefaultExecutors()
                 .confines("org.trestle.cluster.raft..", "org.trestle.cluster..", "org.trestle.node..")
-                .keepsOut("org.trestle.node..", "org.trestle.xmpp..", "org.trestle.net..")
+                .keepsOut("org.trestle.node..", "org.trestle.net..")
+                // Features register themselves and their commands, and know nothing else of the node.
+                .holds(noClasses()
+                        .that()
+                        .resideInAPackage("org.trestle.xmpp..")
+                        .should()
+                        .dependOnClassesThat(resideInAPackage("org.trestle.node..")
+                                .and(resideOutsideOfPackages(
+                                        "..node.subsystem", "..node.console", "..node.config", "..node.shell"))))
+                .confines(
+                        "org.trestle.node..",
+                        "org.trestle.node..",
+                        "org.trestle.edge..",
+                        XMPP + "feature.*..",
+                        XMPP + "server")
                 .keepsOut("org.trestle.xmpp..", "org.trestle.net..")
                 .keepsOut(
                         "io.netty.channel..",

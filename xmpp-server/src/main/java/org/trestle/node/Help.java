@@ -23,12 +23,12 @@ public final class Help {
 
     /** Prints the help that a node would print for these arguments, and returns the exit code. */
     public static int show(String program, List<String> typed, OutputStream out) throws IOException {
-        return NodeSubsystems.described().run(new CommandLineInvocation(program, typed), new OutputOnlyTerminal(out));
+        return Capabilities.commands().run(new CommandLineInvocation(program, typed), new OutputOnlyTerminal(out));
     }
 
     /** Prints a manual page or the shell completion script. */
     public static int manual(String program, List<String> typed, OutputStream out) throws IOException {
-        List<ConsoleCommand<?>> commands = NodeSubsystems.described().commands();
+        List<ConsoleCommand<?>> commands = Capabilities.commands().commands();
         String page = typed.size() < 2 ? program : typed.get(1);
         String text;
         if (typed.get(0).equals("completion")) {
@@ -47,7 +47,7 @@ public final class Help {
 
     /** Writes all manual pages and completion scripts under a directory such as {@code /usr/share}, for packaging. */
     public static void main(String[] folder) throws IOException {
-        new ManualFiles(NodeSubsystems.described().commands()).write(Path.of(folder[0]));
+        new ManualFiles(Capabilities.commands().commands()).write(Path.of(folder[0]));
     }
 
     /** An output-only terminal, which cannot read files or prompt. */

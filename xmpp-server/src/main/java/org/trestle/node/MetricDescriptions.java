@@ -10,11 +10,12 @@ import java.util.Objects;
 import java.util.Properties;
 import java.util.TreeMap;
 
-/** Gives every meter its help text from {@code metrics.properties}. */
+/** Gives every meter its help text from {@code metrics.properties} or from its capability. */
 final class MetricDescriptions implements MeterFilter {
     private final Map<String, String> descriptions = new TreeMap<>();
 
-    MetricDescriptions() throws IOException {
+    MetricDescriptions(Map<String, String> ofCapabilities) throws IOException {
+        descriptions.putAll(ofCapabilities);
         Properties file = new Properties();
         try (InputStream in =
                 Objects.requireNonNull(MetricDescriptions.class.getResourceAsStream("/metrics.properties"))) {

@@ -9,6 +9,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.node.cluster.ReadinessMonitor;
+import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.Subsystem;
@@ -44,7 +45,7 @@ final class Node implements AutoCloseable {
         } catch (StartException failed) {
             node.close();
             throw failed;
-        } catch (IOException | PkiException | ConsoleException unusable) {
+        } catch (IOException | PkiException | ConfigurationException | ConsoleException unusable) {
             node.close();
             throw new StartException(String.valueOf(unusable.getMessage()), unusable);
         }
@@ -70,16 +71,16 @@ final class Node implements AutoCloseable {
         renewal.run();
     }
 
-    private void build() throws StartException, IOException, PkiException, ConsoleException {
-        NodeRuntime runtime = new NodeRuntime(options, started);
-        NodeAuthentication access = new NodeAuthentication(options, runtime, started);
-        XmppAndTurnWiring services = new XmppAndTurnWiring(options, runtime, access, started);
-        NodeMonitoring monitoring = new NodeMonitoring(options, runtime, access, services, started);
-        AdminInterfaceWiring administration = new AdminInterfaceWiring(options, runtime, access, services, monitoring);
-        commands = administration.commands;
-        routes = administration.routes;
+    private void build() throws StartException, IOException, PkiException, ConfigurationException, ConsoleException {
+        NodeCore core = new NodeCore(options, started);
+        NodeRuntime runtime = core.runtime;
+        NodeAuthentication access = core.access;
+        XmppAndTurnWiring services = core.services;
+        List<Subsystem> subsystems = core.installCapabilities();
+        commands = new CommandDispatcher(core.context.hooks().commands());
+        routes = core.remote.routes();
         accounts = access.accounts;
-        administration.subsystems.forEach(each -> started.add(each.name(), each));
+        subsystems.forEach(each -> started.add(each.name(), each));
         ReadinessMonitor readiness = new ReadinessMonitor(
                 config,
                 runtime.cluster,
@@ -104,7 +105,7 @@ final class Node implements AutoCloseable {
             certificates.reloadNow();
             services.acme.now();
         };
-        for (Subsystem subsystem : administration.subsystems) {
+        for (Subsystem subsystem : subsystems) {
             subsystem.start();
         }
         certificates.start();
@@ -112,8 +113,7 @@ final class Node implements AutoCloseable {
         ConsoleServer console = ConsoleServer.open(
                 config.data(),
                 config.console(),
-                (typed, terminal) ->
-                        administration.commands.run(typed, new PkiFileResolvingTerminal(terminal, runtime.files)));
+                (typed, terminal) -> commands.run(typed, new PkiFileResolvingTerminal(terminal, runtime.files)));
         started.add("console", console);
         log.info("node {} runs with its data in {}", config.node().name(), config.data());
         readiness.start(); // Report readiness last, because a script may run a command as soon as it sees READY.

@@ -1,5 +1,6 @@
 package org.trestle.node;
 
+import com.google.common.base.Suppliers;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
@@ -8,6 +9,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.PasswordStore;
@@ -21,13 +23,10 @@ import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.ldap.LdapService;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.settings.ClusterWideSettingsStore;
+import org.trestle.node.subsystem.NodeHooks;
 import org.trestle.node.xmpp.LoginMechanisms;
-import org.trestle.xmpp.feature.calls.live.RevokedGuestCleaner;
-import org.trestle.xmpp.feature.jitsi.token.TokenMechanisms;
-import org.trestle.xmpp.feature.pubsub.AccountPepDataAccess;
 import org.trestle.xmpp.server.TombstoneCleanupTask;
 
 /** Builds a node's account stores and authentication mechanisms. */
@@ -36,15 +35,18 @@ final class NodeAuthentication {
 
     final ClusterKey clusterKey;
     final ReplicatedAccountStore accounts;
-    final LdapService ldap;
+
     final DeletedAccountTombstones deletedNames;
     final OperatorAccountStore operators;
     final PasswordStore passwords;
     final ReplicatedCallBridgeStore callBridges;
     final List<X509Certificate> authorities;
-    final SaslMechanisms mechanisms;
+    final ExecutorService cleaner;
 
-    NodeAuthentication(NodeOptions options, NodeRuntime runtime, ReverseOrderCloser started)
+    /** The mechanisms with those of the capabilities. Must not be called before those are installed. */
+    final Supplier<SaslMechanisms> mechanisms;
+
+    NodeAuthentication(NodeOptions options, NodeRuntime runtime, NodeHooks hooks, ReverseOrderCloser started)
             throws IOException, PkiException {
         NodeConfig config = options.node();
         ClusterNode cluster = runtime.cluster;
@@ -53,7 +55,7 @@ final class NodeAuthentication {
         KeyDerivation derivation = KeyDerivation.standard(runtime.random);
         started.add("key derivation", derivation);
         clusterKey = new ClusterKey(cluster.tables(), runtime.random);
-        ExecutorService cleaner = cleanupThread();
+        cleaner = cleanupThread();
         started.add("cleanup thread", cleaner::shutdownNow);
         TombstoneCleanupTask cleanup =
                 new TombstoneCleanupTask(cluster, runtime.store, timers, cleaner, runtime.metrics);
@@ -66,25 +68,17 @@ final class NodeAuthentication {
                 ServedDomains.only(() -> served(settings, config)),
                 cleanup.names(),
                 cluster::level);
-        started.add(
-                "cleanup of revoked guests",
-                new RevokedGuestCleaner(cluster, accounts, timers, cleaner, runtime.metrics));
         operators = new OperatorAccountStore(cluster.tables(), derivation);
-        AccountPepDataAccess content = new AccountPepDataAccess(cluster, runtime.store, timers, cleaner);
-        ldap = new LdapService(cluster, accounts, content::mergeVCard, timers, runtime.metrics);
-        passwords = new PasswordStore(accounts, operators, ldap);
+        passwords = new PasswordStore(accounts, operators, hooks.passwordVerifier());
         callBridges = new ReplicatedCallBridgeStore(cluster.tables(), runtime.random, cleanup.names());
         authorities = LoginMechanisms.authorities(options.xmpp().clients());
-        mechanisms = new TokenMechanisms(
-                cluster.tables(),
-                LoginMechanisms.mechanisms(
-                        options.xmpp().clients(),
-                        authorities,
-                        new AccountSaslMechanisms.Keys(passwords, derivation, clusterKey, accounts.tokens()),
-                        settings::anonymous,
-                        runtime.metrics),
-                timers::now,
-                timers::nanos);
+        SaslMechanisms core = LoginMechanisms.mechanisms(
+                options.xmpp().clients(),
+                authorities,
+                new AccountSaslMechanisms.Keys(passwords, derivation, clusterKey, accounts.tokens()),
+                settings::anonymous,
+                runtime.metrics);
+        mechanisms = Suppliers.memoize(() -> hooks.extended(core));
     }
 
     /** Creates the executor for account cleanup tasks. Its single thread exists only while there are tasks. */

@@ -1,14 +1,15 @@
 package org.trestle.node;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.time.Timers;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.node.backup.UnfinishedRestoreAlarms;
-import org.trestle.node.backup.schedule.BackupAgeAlarm;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
-import org.trestle.node.diagnostics.alarms.AlarmTracker;
 import org.trestle.node.diagnostics.alarms.BackgroundTaskAlarms;
 import org.trestle.node.diagnostics.alarms.BridgeAlarms;
 import org.trestle.node.diagnostics.alarms.CertificateAlarms;
@@ -33,19 +34,16 @@ import org.trestle.node.diagnostics.monitoring.ActivityMonitor;
 import org.trestle.node.diagnostics.monitoring.CallBridgeNodeLocator;
 import org.trestle.node.diagnostics.monitoring.MeterReader;
 import org.trestle.node.drain.DrainAlarms;
-import org.trestle.node.edge.admin.EdgeAlarms;
 import org.trestle.node.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.settings.ClusterWideSettingsStore;
-import org.trestle.node.spaces.MeetingSpaceAlarms;
 import org.trestle.node.store.PostgresCommands;
 import org.trestle.node.store.StoreAlarms;
-import org.trestle.node.syslog.Syslog;
 import org.trestle.xmpp.policy.DrainingNodes;
 
 /** Builds a node's monitoring: alarms, load statistics, the cluster journal and on-demand diagnostics. */
 final class NodeMonitoring {
-    final Syslog syslog;
+    final LogBuffer logBuffer;
     final AlarmTracker alarms;
     final AlarmCollector allAlarms;
     final ActivityMonitor watch;
@@ -67,10 +65,9 @@ final class NodeMonitoring {
         ExternalTurnAlarms externalRelayAlarms = new ExternalTurnAlarms(services.externalRelays, timers);
         started.add("external TURN server alarms", externalRelayAlarms);
         externalRelayAlarms.begin();
-        LogBuffer logBuffer = new LogBuffer();
+        logBuffer = new LogBuffer();
         started.add("log buffer", logBuffer);
         logBuffer.start();
-        syslog = new Syslog(config.node().name(), logBuffer);
         ClockCheck clocks = new ClockCheck(config.node().name(), new ClusterQuery(cluster), timers::now);
         BridgeLoginRecoveryTracker resolvedRefusals =
                 new BridgeLoginRecoveryTracker(access.callBridges, cluster.directory(), timers::now);
@@ -81,7 +78,7 @@ final class NodeMonitoring {
                                 services.keys::problems,
                                 services.turn::certificateProblems,
                                 services.domainFiles::problems,
-                                services.edges.certificates::problems,
+                                services.edges.certificates()::problems,
                                 services.acme::concerns)),
                         new RelayAlarms(services.turn.journal(), timers::now),
                         new BridgeAlarms(
@@ -92,7 +89,6 @@ final class NodeMonitoring {
                                 resolvedRefusals,
                                 timers::now),
                         externalRelayAlarms,
-                        access.ldap,
                         new ClockAlarms(clocks, timers::nanos),
                         new HostAlarms(config.node().name(), () -> HostResources.now(config.data())),
                         new ServiceNotRunningAlarms(
@@ -100,14 +96,9 @@ final class NodeMonitoring {
                         new StoreAlarms(config.node().name(), runtime.store),
                         PostgresCommands.alarms(config.node().name(), runtime.database),
                         new UnfinishedRestoreAlarms(cluster, timers::now),
-                        new BackupAgeAlarm(cluster.tables(), timers::now),
                         new DrainAlarms(cluster),
-                        services.files.diagnostics,
-                        new MeetingSpaceAlarms(cluster, timers::now, runtime.random, runtime.metrics),
-                        new EdgeAlarms(config.node().name(), services.edges.links::states),
                         new ResourceBudgetAlarms(config.node().name(), runtime.metrics, timers::nanos),
-                        new BackgroundTaskAlarms(config.node().name(), runtime.metrics),
-                        syslog),
+                        new BackgroundTaskAlarms(config.node().name(), runtime.metrics)),
                 timers);
         allAlarms = new AlarmCollector(alarms, cluster);
         CallBridgeNodeLocator bridges = new CallBridgeNodeLocator(cluster, access.callBridges, settings);
@@ -139,11 +130,13 @@ final class NodeMonitoring {
         DrainingNodes draining = new DrainingNodes(cluster.tables());
         BooleanSupplier ready =
                 () -> cluster.serving() && !draining.contains(cluster.self()) && !services.service.refusesClients();
+        List<String> alarmTypes = new ArrayList<>(Alarm.types());
+        Capabilities.alarms().forEach(alarm -> alarmTypes.add(alarm.type()));
         return new MetricsScraper(
                 runtime.metrics,
                 List.of(
                         new ClusterMetrics(cluster, ready, runtime.metrics),
-                        new AlarmMetrics(alarms, runtime.metrics),
+                        new AlarmMetrics(alarms, alarmTypes, runtime.metrics),
                         new CertificateMetrics(
                                 services.keys::own,
                                 services.turn.identity()::now,

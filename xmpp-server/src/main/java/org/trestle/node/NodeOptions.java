@@ -1,7 +1,6 @@
 package org.trestle.node;
 
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.edge.EdgeConfig;
@@ -12,37 +11,34 @@ import org.trestle.node.config.ConfigFile;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.config.Options;
-import org.trestle.node.config.ProxyProtocolConfig;
-import org.trestle.node.diagnostics.alarms.notify.NotificationConfig;
 import org.trestle.node.diagnostics.reachability.ReachabilityConfig;
 import org.trestle.node.ssh.SshConfig;
+import org.trestle.node.subsystem.Capability;
 import org.trestle.node.turn.TurnConfig;
 import org.trestle.node.turn.TurnOptions;
 import org.trestle.node.web.WebConfig;
 import org.trestle.node.xmpp.XmppConfig;
 
 /**
- * A node's complete, validated configuration: the general options and those of each subsystem. {@code reference.conf}
+ * A node's complete, validated configuration: the general options and those of the core's subsystems. {@code reference.conf}
  * documents each option.
  *
  * @param startCommand the shell command that starts this node, which other nodes include in their advice to the
  *     operator
- * @param given the options that the file sets, without secrets, for support bundles
+ * @param source all options, from which the capabilities read their own
  */
 record NodeOptions(
         NodeConfig node,
         ClusterConfig cluster,
         XmppConfig xmpp,
-        ProxyProtocolConfig serverProxies,
         TurnConfig turn,
         EdgeConfig edge,
         WebConfig web,
         SshConfig ssh,
         AcmeConfig acme,
-        NotificationConfig alarms,
         ReachabilityConfig reachability,
         String startCommand,
-        Map<String, String> given) {
+        Options source) {
 
     /**
      * Loads the configuration, with defaults for the options that the file omits.
@@ -56,16 +52,17 @@ record NodeOptions(
                 NodeConfig.read(options, data),
                 ClusterConfig.read(options),
                 XmppConfig.read(options),
-                ProxyProtocolConfig.read(options, "trestle.proxy-protocol.server"),
                 TurnOptions.read(options),
                 EdgeConfig.read(options),
                 WebConfig.read(options),
                 SshConfig.read(options),
                 AcmeConfig.read(options),
-                NotificationConfig.read(options),
                 ReachabilityConfig.read(options),
                 InstallationEnvironment.current().startCommand(file, data),
-                options.given());
+                options);
+        for (Capability capability : Capabilities.declarations()) {
+            capability.checkOptions(options);
+        }
         BridgeConfig.read(
                 options); // Only the call bridge uses these options, but they are read here so that invalid values are
         // reported.

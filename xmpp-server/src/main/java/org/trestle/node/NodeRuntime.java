@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -22,6 +23,7 @@ import org.trestle.cluster.raft.AtomixLogFactory;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.cluster.time.Timers;
 import org.trestle.net.NettyTransportSelector;
+import org.trestle.node.cluster.ClusterConfig;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.logs.Logs;
 import org.trestle.node.pki.PkiDirectory;
@@ -29,9 +31,12 @@ import org.trestle.node.pki.PkiException;
 import org.trestle.node.ports.PortCheck;
 import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.LocalNodeSettings;
+import org.trestle.node.sharedport.SharedPortSubsystem;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.subsystem.Capability;
 import org.trestle.node.upload.UploadService;
 import org.trestle.node.web.pages.PageFiles;
+import org.trestle.node.xmpp.XmppService;
 import org.trestle.store.postgres.PostgresArchiveStorage;
 import org.trestle.store.replica.CommittedStoreWriteDispatcher;
 import org.trestle.store.replica.ReplicatedStore;
@@ -72,13 +77,13 @@ final class NodeRuntime {
         state = LocalNodeSettings.read(config.data());
         files = PkiDirectory.in(config.data());
         files.keepOnly(state.folders());
-        PortCheck.check(NodeSubsystems.ports(config, state));
+        PortCheck.check(ports(config, state));
 
         loops = loops();
         started.add("event loops", () -> shutDown(loops));
         EventLoop loop = loops.next();
         metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-        metrics.config().meterFilter(new MetricDescriptions());
+        metrics.config().meterFilter(new MetricDescriptions(Capabilities.metrics()));
         started.add("metrics", metrics::close);
         Logs.meter(metrics);
         started.add("uncaught exceptions", new UncaughtExceptions(new BackgroundTaskHealth("threads", metrics)));
@@ -90,12 +95,18 @@ final class NodeRuntime {
                 new CommittedStoreWriteDispatcher(config.data().resolve(STORE_DIRECTORY));
         started.add("store files", records::close);
         CompletionStage<ClusterNode> opening = ClusterNode.open(
-                options.cluster().settings(config), loops, loop, timers, new AtomixLogFactory(), metrics, records);
+                options.cluster().settings(config).withTables(Capability.catalogOf(Capabilities.declarations())),
+                loops,
+                loop,
+                timers,
+                new AtomixLogFactory(),
+                metrics,
+                records);
         // Other threads are reading the Raft log, which takes a third of the startup time. Meanwhile this thread does
         // the work that does not need the cluster.
         pages = new PageFiles();
         TurnTls.load();
-        NodeSubsystems.described(); // The result is unused; the call preloads the classes of all console commands.
+        Capabilities.commands(); // The result is unused; the call preloads the classes of all console commands.
         cluster = await(opening);
         started.add("cluster", () -> await(cluster.close()));
         started.add("disk stall detection", watchDisks(options, cluster, records));
@@ -104,6 +115,17 @@ final class NodeRuntime {
         started.add("store", store);
         database = new PostgresArchiveStorage(store, cluster, timers, metrics);
         started.add("PostgreSQL", database);
+    }
+
+    /**
+     * Returns the ports whose availability is checked before the node joins its cluster. A node that joined but could
+     * not open its ports would only disturb the other nodes.
+     */
+    static List<PortCheck.Port> ports(NodeConfig config, LocalNodeSettings state) throws ConsoleException {
+        List<PortCheck.Port> ports = new ArrayList<>(ClusterConfig.ports(config.listen()));
+        ports.addAll(SharedPortSubsystem.ports(config.listen()));
+        ports.addAll(XmppService.ports(config, state));
+        return ports;
     }
 
     private static DiskStallDetector watchDisks(

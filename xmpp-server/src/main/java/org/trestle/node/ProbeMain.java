@@ -38,7 +38,7 @@ public final class ProbeMain {
         // Register all console commands, although only the probe can run here. The probe's advice suggests other
         // commands, and the dispatcher must know them in order to add the prefix "trestle".
         List<ConsoleCommand<?>> commands =
-                new ArrayList<>(NodeSubsystems.described().commands());
+                new ArrayList<>(Capabilities.commands().commands());
         ConsoleCommand<?> probe = OutsideProbeCommand.command();
         commands.replaceAll(command -> command.words().equals(probe.words()) ? probe : command);
         return new CommandDispatcher(commands)

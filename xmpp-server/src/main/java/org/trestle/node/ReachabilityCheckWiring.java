@@ -1,7 +1,6 @@
 package org.trestle.node;
 
 import java.net.InetAddress;
-import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.trestle.net.http.HttpServer;
@@ -9,6 +8,7 @@ import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.node.console.Subsystem;
 import org.trestle.node.diagnostics.outside.CallJoinPageHostCheck;
 import org.trestle.node.diagnostics.reachability.EdgeProbeTargets;
+import org.trestle.node.diagnostics.reachability.EdgeReachabilityAdapter;
 import org.trestle.node.diagnostics.reachability.ExternalTrafficTracker;
 import org.trestle.node.diagnostics.reachability.ProbeReportRoute;
 import org.trestle.node.diagnostics.reachability.PublicHostnameChecks;
@@ -23,8 +23,9 @@ import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
  * connections and TURN traffic as evidence of reachability.
  */
 final class ReachabilityCheckWiring {
+    final Subsystem commands;
+    final Subsystem hostnameChecks;
     private final ReachabilityReportStore store;
-    private final List<Subsystem> subsystems;
 
     /** @param threads runs blocking checks */
     ReachabilityCheckWiring(NodeOptions options, NodeRuntime runtime, XmppAndTurnWiring services, Executor threads) {
@@ -59,19 +60,14 @@ final class ReachabilityCheckWiring {
                 runtime.timers::nanos,
                 runtime.timers::now);
         store = new ReachabilityReportStore(parts);
-        subsystems = List.of(
-                new ReachabilityCommands(
-                        store,
-                        new ReachabilityCommands.Dependencies(
-                                lifetime -> services.relays.login(ExternalTrafficTracker.PROBE_ACCOUNT, lifetime),
-                                () -> !services.externalRelays.list().isEmpty(),
-                                edges,
-                                runtime.random)),
-                new PublicHostnameChecks(parts, services.resolver, threads));
-    }
-
-    List<Subsystem> subsystems() {
-        return subsystems;
+        commands = new ReachabilityCommands(
+                store,
+                new ReachabilityCommands.Dependencies(
+                        lifetime -> services.relays.login(ExternalTrafficTracker.PROBE_ACCOUNT, lifetime),
+                        () -> !services.externalRelays.list().isEmpty(),
+                        edges,
+                        runtime.random));
+        hostnameChecks = new PublicHostnameChecks(parts, services.resolver, threads);
     }
 
     ProbeReportRoute route(AdminAuthenticator administrators) {

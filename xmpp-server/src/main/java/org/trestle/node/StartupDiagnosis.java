@@ -102,7 +102,7 @@ final class StartupDiagnosis {
 
     private void checkPorts() {
         try {
-            PortCheck.check(NodeSubsystems.ports(config, LocalNodeSettings.read(config.data())));
+            PortCheck.check(NodeRuntime.ports(config, LocalNodeSettings.read(config.data())));
         } catch (ConsoleException failure) {
             String[] parts = String.valueOf(failure.getMessage()).split(": ", 2);
             found.add(finding(parts[0], parts.length == 1 ? "choose another port" : parts[1]));

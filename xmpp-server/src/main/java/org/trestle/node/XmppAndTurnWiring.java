@@ -18,7 +18,7 @@ import org.trestle.node.acme.AcmeStore;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.diagnostics.reachability.ExternalTrafficTracker;
 import org.trestle.node.dns.DnsResolver;
-import org.trestle.node.federation.FederationNetworkAdapter;
+import org.trestle.node.edge.admin.EdgeService;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.DomainCertificateRenewer;
 import org.trestle.node.pki.NodeCertificates;
@@ -29,17 +29,18 @@ import org.trestle.node.sessions.UnresponsiveNodeSessionLister;
 import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.subsystem.NodeHooks;
 import org.trestle.node.turn.ClusterRelayRegistry;
 import org.trestle.node.turn.ReplicatedTurnCredentialStore;
 import org.trestle.node.turn.TurnMeters;
 import org.trestle.node.turn.TurnService;
 import org.trestle.node.turn.external.ExternalTurnServerStore;
+import org.trestle.node.web.join.BrowserFailoverHosts;
 import org.trestle.node.xmpp.LoginMechanisms;
 import org.trestle.node.xmpp.XmppServerReconfigurer;
 import org.trestle.node.xmpp.XmppService;
 import org.trestle.node.xmpp.XmppSettingsFactory;
 import org.trestle.turn.policy.IpNetwork;
-import org.trestle.xmpp.federation.stream.FederationTls;
 import org.trestle.xmpp.policy.ServiceAccountIpAddressStore;
 import org.trestle.xmpp.server.XmppServer;
 
@@ -58,16 +59,21 @@ final class XmppAndTurnWiring {
     final ExternalTurnServerStore externalRelays;
     final XmppSettingsFactory xmppSettings;
     final ConcurrentHandshakeLimiter gate;
-    final FederationNetworkAdapter federation;
+
     final XmppService service;
     final XmppServerReconfigurer xmpp;
     final SessionQuery sessions;
     final DomainCertificateRenewer domainFiles;
     final AcmeRenewer acme;
-    final EdgeProxyWiring edges;
-    final NodeFileTransfer files;
+    final EdgeService edges;
+    final BrowserFailoverHosts failoverHosts;
 
-    XmppAndTurnWiring(NodeOptions options, NodeRuntime runtime, NodeAuthentication access, ReverseOrderCloser started)
+    XmppAndTurnWiring(
+            NodeOptions options,
+            NodeRuntime runtime,
+            NodeAuthentication access,
+            NodeHooks hooks,
+            ReverseOrderCloser started)
             throws IOException, PkiException, ConsoleException {
         NodeConfig config = options.node();
         ClusterNode cluster = runtime.cluster;
@@ -110,14 +116,28 @@ final class XmppAndTurnWiring {
         journal = new LoginJournal(queryExecutor, System::currentTimeMillis);
         outsideTraffic = new ExternalTrafficTracker(options.reachability(), timers::nanos);
         externalRelays = new ExternalTurnServerStore(cluster.tables(), resolver::addresses);
-        edges = new EdgeProxyWiring(config, runtime, keys, turnTables, changes, started);
-        files = new NodeFileTransfer(config, runtime, edges);
+        edges = new EdgeService(new EdgeService.Dependencies(
+                config.node().name(),
+                cluster,
+                settings,
+                changes,
+                keys,
+                turnTables,
+                runtime.loops,
+                timers,
+                runtime.metrics,
+                runtime.random));
+        // The links to the edges close after XMPP has stopped, so that clients that connect through an edge can be
+        // handed
+        // over to other nodes like direct clients.
+        started.add("edge links", edges);
+        failoverHosts = new BrowserFailoverHosts(relays::otherNodes, edges.store()::names);
         xmppSettings = new XmppSettingsFactory(
                 config,
                 options.xmpp(),
                 keys.keys(),
                 access.authorities,
-                files.addTo(edges.relays(relays, externalRelays)),
+                edges.relays(relays, externalRelays).withFiles(hooks.fileTransfer()),
                 outsideTraffic.observing(journal),
                 ConnectionResourceBudgets.ofNode(runtime.metrics));
         ServiceAccountIpAddressStore infrastructure = new ServiceAccountIpAddressStore(cluster.tables());
@@ -129,23 +149,14 @@ final class XmppAndTurnWiring {
                         peer -> !reserved.isEmpty() && reserved.stream().anyMatch(network -> network.contains(peer))),
                 timers::nanos,
                 runtime.metrics);
-        federation = new FederationNetworkAdapter(
-                config.listen().server(),
-                options.serverProxies(),
-                resolver,
-                new FederationTls(keys.keys(), config.tlsProvider()),
-                edges.links::connect);
-        started.add("federation lookups", federation);
         service = new XmppService(
                 config,
                 listening -> XmppServer.open(
-                        xmppSettings
-                                .settings(listening)
-                                .withGate(gate)
-                                .withFederation(federation.settings(listening, xmppSettings.buffers())),
+                        xmppSettings.settings(listening).withGate(gate),
+                        Capabilities.declarations(),
                         cluster,
                         runtime.store,
-                        access.mechanisms,
+                        access.mechanisms.get(),
                         access.accounts,
                         access.callBridges,
                         runtime.loops,
@@ -172,7 +183,7 @@ final class XmppAndTurnWiring {
                         () -> changes.submit(xmpp::renew),
                         timers::now),
                 runtime.metrics);
-        acme.addNames(edges.store::namesWithoutCertificate);
+        acme.addNames(edges.store()::namesWithoutCertificate);
         started.add("ACME client", acme);
     }
 }

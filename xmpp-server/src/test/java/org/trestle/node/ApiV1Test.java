@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.alarm.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
 import org.trestle.node.turn.LoopbackRelay;
 import org.trestle.node.turn.external.AdvertisedTurnServers;

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.sim.SimTimers;
-import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.alarm.Alarm;
 import org.trestle.node.diagnostics.alarms.BackgroundTaskAlarms;
 import org.trestle.node.diagnostics.journal.Journal;
 import org.trestle.node.settings.LocalNodeSettings;

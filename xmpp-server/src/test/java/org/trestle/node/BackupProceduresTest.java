@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.cluster.api.Change;
+import org.trestle.node.alarm.Alarm;
 import org.trestle.node.backup.UnfinishedRestoreAlarms;
 import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.diagnostics.alarms.Alarm;
 
 /** Backups, rollbacks and restores that are interrupted, incomplete or would lose data. */
 final class BackupProceduresTest {

@@ -18,12 +18,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.node.alarm.Alarm;
 import org.trestle.node.backup.BackupCreator;
 import org.trestle.node.backup.schedule.BackupAgeAlarm;
 import org.trestle.node.backup.schedule.BackupScheduleCommands;
 import org.trestle.node.backup.schedule.BackupScheduler;
 import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.upload.InMemoryMembers;
 import org.trestle.node.upload.storage.BlockingAsyncAdapter;
 

@@ -1,5 +1,7 @@
 package org.trestle.node;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,7 +11,9 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,40 +39,54 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.net.ServerTls;
+import org.trestle.node.acme.AcmeCommands;
 import org.trestle.node.acme.FakeAcme;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.node.backup.BackupCommands;
 import org.trestle.node.backup.BackupCreator;
 import org.trestle.node.backup.NodeSettingsAndKeyFiles;
+import org.trestle.node.cluster.ClusterCommands;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.NodeConfig;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.console.Subsystem;
-import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
-import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.node.diagnostics.alarms.AlarmCommands;
 import org.trestle.node.diagnostics.alarms.ClusterAlarms;
 import org.trestle.node.diagnostics.alarms.MemberStartCommandCache;
 import org.trestle.node.diagnostics.alarms.notify.FakeAlarmNotifier;
+import org.trestle.node.diagnostics.alarms.notify.NotificationCommands;
 import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.diagnostics.journal.FakeJournal;
+import org.trestle.node.diagnostics.journal.JournalCommands;
+import org.trestle.node.diagnostics.monitoring.ActivityCommands;
 import org.trestle.node.diagnostics.monitoring.ActivityMonitor;
 import org.trestle.node.diagnostics.monitoring.CallBridgeNodeLocator;
 import org.trestle.node.diagnostics.monitoring.FakeActivityMonitor;
 import org.trestle.node.diagnostics.probe.BridgeProbe;
 import org.trestle.node.diagnostics.probe.FakeProbe;
 import org.trestle.node.diagnostics.probe.PortProbe;
+import org.trestle.node.diagnostics.probe.ProbeCommands;
 import org.trestle.node.diagnostics.reachability.FakeReachability;
 import org.trestle.node.diagnostics.support.KnownSecrets;
 import org.trestle.node.diagnostics.support.NodeInfoCollector;
 import org.trestle.node.diagnostics.support.SupportCommands;
 import org.trestle.node.dns.DnsCommands;
 import org.trestle.node.dns.FakeZones;
+import org.trestle.node.drain.DrainCommands;
 import org.trestle.node.drain.NodeDrain;
+import org.trestle.node.edge.EdgeStore;
 import org.trestle.node.federation.FederationSubsystem;
+import org.trestle.node.jitsi.JitsiCommands;
+import org.trestle.node.ldap.LdapCommands;
 import org.trestle.node.ldap.LdapService;
+import org.trestle.node.migration.MigrationCommands;
 import org.trestle.node.migration.MigrationDependencies;
 import org.trestle.node.pki.CertificateValidator;
+import org.trestle.node.pki.PkiCommands;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiFileResolver;
 import org.trestle.node.pki.TlsIdentityArgumentLoader;
@@ -78,6 +96,7 @@ import org.trestle.node.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.FakeNodeRpc;
 import org.trestle.node.sessions.LoginJournal;
+import org.trestle.node.sessions.SessionCommands;
 import org.trestle.node.sessions.SessionQuery;
 import org.trestle.node.sessions.UnresponsiveNodeSessionLister;
 import org.trestle.node.settings.ClusterWideSettingsStore;
@@ -85,19 +104,33 @@ import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.spaces.BridgeConfigWriter;
 import org.trestle.node.spaces.BridgeSetupCommands;
+import org.trestle.node.spaces.CallQualityCommands;
+import org.trestle.node.spaces.JoinPageCommands;
+import org.trestle.node.spaces.LiveCallCommands;
 import org.trestle.node.spaces.MeetingSpaceAndCallStores;
+import org.trestle.node.spaces.MeetingSpaceCommands;
 import org.trestle.node.ssh.SshCommands;
 import org.trestle.node.ssh.SshConfig;
 import org.trestle.node.ssh.SshListenerStatus;
 import org.trestle.node.store.PostgresCommands;
+import org.trestle.node.store.StoreCommands;
+import org.trestle.node.subsystem.HttpsOrigin;
+import org.trestle.node.subsystem.NodeContext;
+import org.trestle.node.subsystem.NodeHooks;
 import org.trestle.node.syslog.FakeLog;
 import org.trestle.node.syslog.SyslogCommands;
 import org.trestle.node.turn.RelayRefusalCollector;
 import org.trestle.node.turn.ReplicatedTurnCredentialStore;
 import org.trestle.node.turn.TurnAdminOperations;
 import org.trestle.node.turn.TurnConfig;
+import org.trestle.node.turn.TurnSubsystem;
 import org.trestle.node.turn.external.ExternalTurnServerStore;
+import org.trestle.node.xmpp.DomainCommands;
+import org.trestle.node.xmpp.OperatorCommands;
+import org.trestle.node.xmpp.RoomAdminCommands;
+import org.trestle.node.xmpp.UserCommands;
 import org.trestle.node.xmpp.XmppAdminOperations;
+import org.trestle.node.xmpp.XmppSubsystem;
 import org.trestle.store.postgres.FakePostgresControl;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
@@ -334,84 +367,124 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 cluster(), () -> Instant.parse("2026-11-21T15:30:00Z"), random, () -> "https://xmpp1.example.com:8443");
     }
 
+    /**
+     * Returns the commands of all capabilities. A capability that has no fake here is installed as in a real node, which
+     * works if it needs nothing but the context.
+     */
     CommandDispatcher commands() {
-        return NodeSubsystems.commands(subsystems());
-    }
-
-    List<Subsystem> subsystems() {
-        List<Subsystem> all = NodeSubsystems.of(new NodeSubsystems.Dependencies(
+        NodeHooks hooks = new NodeHooks((name, resource) -> {});
+        NodeOptions options = options(data);
+        NodeContext node = new NodeContext(
+                options.node(),
+                options.source(),
                 cluster(),
-                this,
-                settings(),
+                FakeStore.empty(),
                 accounts,
-                ldap(),
-                operators,
                 callBridges,
+                settings(),
+                changes,
+                new HttpsOrigin(options.node().node(), () -> null),
+                new FrozenTimers(),
+                new SimpleMeterRegistry(),
                 random,
-                new PkiFileResolver(files, this::state),
-                new CertificateValidator(ServerTls.Provider.AUTO, host),
-                this,
-                sessionQuery,
-                watch,
-                FakeJournal.of(data, cluster(), new FrozenTimers()),
-                turn,
-                new RelayRefusalCollector(turn.journal(), cluster()),
-                new AlarmCollector(alarms, cluster()),
-                FakeAlarmNotifier.of(cluster(), alarms, new FrozenTimers()),
-                dns,
-                probe,
-                ports,
-                new BridgeSetupCommands.Parts(
-                        spaces(),
-                        callBridges,
-                        data,
-                        new BridgeConfigWriter(
-                                cluster(),
-                                new NodeAddress("0.0.0.0", 5223),
-                                () -> CompletableFuture.completedFuture("3b".repeat(32)))),
-                new SshCommands.Dependencies(
-                        cluster(),
-                        operators,
-                        new SshAccessStore(tables),
-                        new SshListenerStatus(new SshConfig(2222), data)),
-                new BackupCommands.Dependencies(
-                        cluster(),
-                        this,
-                        snapshots,
-                        nodeFiles,
-                        this,
-                        turn,
-                        changes,
-                        accounts,
-                        new DeletedAccountTombstones(tables)),
-                FakeBackupSchedule.commands(cluster(), snapshots, data),
-                FakeStore.commands(cluster(), clusterOf(second)),
-                new PostgresCommands(cluster(), new FakePostgresControl()),
-                new MigrationDependencies(
-                        cluster(), accounts(), settings(), FakeStore.empty(), new FrozenTimers(), random),
-                new PubSubCommands(cluster(), new FakePubSub()),
-                new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers())),
-                support,
-                FakeEdges.subsystem(
-                        cluster(),
-                        new TlsIdentityArgumentLoader(
-                                new PkiFileResolver(files, this::state),
-                                new CertificateValidator(ServerTls.Provider.AUTO, host))),
-                FakeFileTransfer.uploads(cluster(), data),
-                FakeFileTransfer.socks(cluster()),
-                new FederationSubsystem(
-                        cluster(), () -> Cluster.LEVEL_STORE_AND_QUOTAS, settings(), FakeFederation::new),
-                syslog,
-                FakeCertificateUses.of(cluster(), clusterOf(second)),
-                new FakeAcme(),
-                List.of(outside.subsystem()),
-                new FakeHostChecks(() -> hostFindings)));
-        for (Subsystem each : all) {
-            if (each instanceof SupportCommands answering) {
+                hooks);
+        Deque<Subsystem> fakes = new ArrayDeque<>(fakes());
+        for (Capabilities.Entry entry : Capabilities.LIST) {
+            List<String> declared = entry.declaration().commands().stream()
+                    .map(CommandDefinition::words)
+                    .toList();
+            boolean faked = declared.isEmpty();
+            while (!fakes.isEmpty()
+                    && fakes.peek().commands().stream().allMatch(each -> declared.contains(each.words()))) {
+                hooks.add(fakes.remove());
+                faked = true;
+            }
+            if (declared.contains(SupportCommands.definitions().get(0).words())) {
+                SupportCommands answering = new SupportCommands(new CommandDispatcher(hooks.commands()), support);
                 answering.start();
+                hooks.add(answering);
+            } else if (!faked) {
+                assertDoesNotThrow(() -> entry.installer().install(node, null), "add a fake for " + declared);
             }
         }
-        return all;
+        return new CommandDispatcher(hooks.commands());
+    }
+
+    /** Returns the subsystems that have fake dependencies, in the order of {@link Capabilities}. */
+    private List<Subsystem> fakes() {
+        PkiFileResolver pkiFiles = new PkiFileResolver(files, this::state);
+        TlsIdentityArgumentLoader identities =
+                new TlsIdentityArgumentLoader(pkiFiles, new CertificateValidator(ServerTls.Provider.AUTO, host));
+        StoreCommands store = FakeStore.commands(cluster(), clusterOf(second));
+        MeetingSpaceAndCallStores spaces = spaces();
+        NodeHooks fakes = new NodeHooks((name, resource) -> {});
+        fakes.add(new XmppSubsystem(cluster(), this, callBridges, settings(), identities, this));
+        fakes.add(new AlarmCommands(new AlarmCollector(alarms, cluster()), Capabilities.alarmsCheckedByDoctor()));
+        fakes.add(new NotificationCommands(FakeAlarmNotifier.of(cluster(), alarms, new FrozenTimers())));
+        fakes.add(new SessionCommands(sessionQuery));
+        fakes.add(new ActivityCommands(watch, accounts));
+        fakes.add(new JournalCommands(FakeJournal.of(data, cluster(), new FrozenTimers())));
+        fakes.add(new DomainCommands(cluster(), callBridges, settings(), identities, this));
+        fakes.add(new ClusterCommands(cluster(), this, pkiFiles, this));
+        fakes.addCommands(
+                UserCommands.definitions(), new UserCommands(cluster(), accounts, settings(), store::storedDataOf));
+        fakes.addCommands(
+                OperatorCommands.definitions(), new OperatorCommands(cluster(), operators, accounts, settings()));
+        fakes.addCommands(RoomAdminCommands.definitions(), new RoomAdminCommands(cluster(), store::storedDataOf));
+        fakes.add(new LdapCommands(cluster(), ldap(), settings()::domainNames));
+        fakes.add(new JitsiCommands(cluster(), accounts, callBridges, settings(), turn, random));
+        fakes.add(new MeetingSpaceCommands(spaces));
+        fakes.add(new JoinPageCommands(spaces));
+        fakes.add(new LiveCallCommands(spaces));
+        fakes.add(new CallQualityCommands(spaces));
+        fakes.add(new BridgeSetupCommands(new BridgeSetupCommands.Parts(
+                spaces,
+                callBridges,
+                data,
+                new BridgeConfigWriter(
+                        cluster(),
+                        new NodeAddress("0.0.0.0", 5223),
+                        () -> CompletableFuture.completedFuture("3b".repeat(32))))));
+        fakes.add(new SshCommands(new SshCommands.Dependencies(
+                cluster(), operators, new SshAccessStore(tables), new SshListenerStatus(new SshConfig(2222), data))));
+        fakes.add(new PkiCommands(settings(), pkiFiles));
+        fakes.add(FakeCertificateUses.of(cluster(), clusterOf(second)));
+        fakes.add(new AcmeCommands(new FakeAcme()));
+        fakes.add(new TurnSubsystem(
+                cluster(),
+                identities,
+                turn,
+                new RelayRefusalCollector(turn.journal(), cluster()),
+                () -> !new EdgeStore(tables).edges().isEmpty()));
+        fakes.add(new DnsCommands(dns));
+        fakes.add(new ProbeCommands(callBridges, probe, ports));
+        fakes.add(new FederationSubsystem(
+                cluster(), () -> Cluster.LEVEL_STORE_AND_QUOTAS, settings(), FakeFederation::new));
+        fakes.add(new BackupCommands(new BackupCommands.Dependencies(
+                cluster(),
+                this,
+                snapshots,
+                nodeFiles,
+                this,
+                turn,
+                changes,
+                accounts,
+                new DeletedAccountTombstones(tables))));
+        fakes.add(FakeBackupSchedule.commands(cluster(), snapshots, data));
+        fakes.add(store);
+        fakes.add(new PostgresCommands(cluster(), new FakePostgresControl()));
+        fakes.add(new MigrationCommands(new MigrationDependencies(
+                cluster(), accounts, settings(), FakeStore.empty(), new FrozenTimers(), random)));
+        fakes.add(new PubSubCommands(cluster(), new FakePubSub()));
+        fakes.add(new DrainCommands(
+                new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers()))));
+        fakes.add(FakeEdges.subsystem(cluster(), identities));
+        fakes.add(FakeFileTransfer.uploads(cluster(), data));
+        fakes.add(FakeFileTransfer.socks(cluster()));
+        fakes.add(syslog);
+        fakes.add(new FakeHostChecks(() -> hostFindings));
+        fakes.add(outside.subsystem());
+        return fakes.subsystems();
     }
 
     private SupportCommands.Dependencies support(Path data) {
@@ -426,12 +499,10 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                         () -> Instant.parse("2026-11-21T15:30:00Z"))),
                 new KnownSecrets(
                         callBridges,
-                        new LdapSettingsStore(tables),
                         turn.shared(),
                         new ExternalTurnServerStore(tables),
                         turnConfig(data),
-                        null,
-                        List::of),
+                        new LdapSettingsStore(tables)::secrets),
                 callBridges,
                 Runnable::run,
                 () -> Instant.parse("2026-11-21T15:30:00Z"));

@@ -29,7 +29,7 @@ final class ManualTest {
             pages.add(typed("manual", page).replace("\\-", "-"));
         }
         String all = String.join("", pages);
-        List<String> missing = NodeSubsystems.described().commands().stream()
+        List<String> missing = Capabilities.commands().commands().stream()
                 .map(verb -> verb.words())
                 .filter(words -> !all.contains("\\fB" + words))
                 .toList();

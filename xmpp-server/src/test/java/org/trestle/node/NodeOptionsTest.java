@@ -314,6 +314,7 @@ final class NodeOptionsTest {
         assertEquals(
                 "\"https://…@chat.example.com/…\"",
                 load(option + " = \"https://pager:plum@chat.example.com?token=tree\"")
+                        .source()
                         .given()
                         .get(option));
         refuses(

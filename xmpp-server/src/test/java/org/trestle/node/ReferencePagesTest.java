@@ -18,10 +18,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.node.alarm.Alarm;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Usage;
-import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.manual.OptionReference;
+import org.trestle.node.subsystem.Capability;
 import org.trestle.node.web.api.CommandRoute;
 import org.trestle.node.web.v1.ApiV1Operation;
 import org.trestle.testing.GeneratedPage;
@@ -31,7 +32,7 @@ import org.trestle.xmpp.server.DeclaredHandlers;
 
 /** Generates the reference pages from the definitions in the code, and fails when a page is out of date. */
 final class ReferencePagesTest {
-    private final List<ConsoleCommand<?>> commands = NodeSubsystems.described().commands();
+    private final List<ConsoleCommand<?>> commands = Capabilities.commands().commands();
 
     @Test
     void commands() throws IOException {
@@ -63,7 +64,8 @@ final class ReferencePagesTest {
     void limits(@TempDir Path place) throws Exception {
         Node node = HttpAccessMatrixTest.startNode(place);
         try {
-            LimitsPage.generate(DeclaredHandlers.ofAllFeatures(), node.routes()).verify();
+            LimitsPage.generate(DeclaredHandlers.of(Capabilities.declarations()), node.routes())
+                    .verify();
         } finally {
             node.close();
         }
@@ -103,6 +105,36 @@ final class ReferencePagesTest {
     private static String field(Usage.Parameter parameter) {
         String name = "`" + parameter.field() + "`";
         return parameter.required() ? name : "[" + name + "]";
+    }
+
+    /** Each section that a capability declares replaces the section of that name, or is appended. */
+    @Test
+    void referenceConf() throws IOException {
+        Path file = Repository.modules().stream()
+                .map(module -> module.resolve("src/main/resources/reference.conf"))
+                .filter(Files::exists)
+                .findFirst()
+                .orElseThrow();
+        String expected = Files.readString(file);
+        for (Capability capability : Capabilities.declarations()) {
+            for (String section : capability.optionSections()) {
+                String opening = section.lines()
+                        .filter(line -> line.endsWith("{"))
+                        .findFirst()
+                        .orElseThrow();
+                String text = section.indent(2).replaceAll("(?m) +$", "");
+                Matcher present = Pattern.compile("(?m)(^  #.*\\n)*^  " + Pattern.quote(opening) + "\\n(?s:.*?)^  }\\n")
+                        .matcher(expected);
+                expected = present.find()
+                        ? present.replaceFirst(Matcher.quoteReplacement(text))
+                        : expected.substring(0, expected.lastIndexOf('}')) + "\n" + text + "}\n";
+            }
+        }
+        if (System.getProperty("trestle.golden", "").equals("write")) {
+            Files.writeString(file, expected);
+        }
+        assertEquals(
+                expected, Files.readString(file), "change the options in their capability, and regenerate " + file);
     }
 
     @Test
@@ -149,6 +181,7 @@ final class ReferencePagesTest {
             page.row("`" + constant.group(2) + "`", meaning.strip());
         }
         assertEquals(Alarm.class.getFields().length, described, "every alarm type has Javadoc");
+        Capabilities.alarms().forEach(alarm -> page.row("`" + alarm.type() + "`", alarm.meaning()));
         page.verify();
     }
 
@@ -161,7 +194,7 @@ final class ReferencePagesTest {
                 `process_start_time_seconds` and `process_uptime_seconds`.
                 """);
         page.row("Metric", "Meaning");
-        new MetricDescriptions()
+        new MetricDescriptions(Capabilities.metrics())
                 .all()
                 .forEach((name, help) -> page.row("`" + name.replaceAll("[.-]", "_") + "`", help));
         page.verify();
@@ -180,13 +213,14 @@ final class ReferencePagesTest {
         EnumSet.complementOf(EnumSet.of(RelayCounters.Count.ALLOCATIONS_NOW))
                 .forEach(count -> registered.add(
                         "turn." + count.name().toLowerCase(Locale.ROOT).replace('_', '-')));
-        assertEquals(registered, new MetricDescriptions().all().keySet());
+        assertEquals(
+                registered, new MetricDescriptions(Capabilities.metrics()).all().keySet());
     }
 
     @Test
     void prometheusShowsTheDescriptionAsHelp() throws IOException {
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-        registry.config().meterFilter(new MetricDescriptions());
+        registry.config().meterFilter(new MetricDescriptions(Capabilities.metrics()));
         registry.counter("xmpp.roster.pushes");
         assertEquals(
                 "# HELP xmpp_roster_pushes_total Roster pushes sent.",

@@ -42,6 +42,7 @@ import org.trestle.net.port.SharedPort;
 import org.trestle.net.port.SharedPortProtocol;
 import org.trestle.node.config.ConfigFile;
 import org.trestle.node.pki.SelfSignedIdentityStore;
+import org.trestle.node.sharedport.SniServiceMatcher;
 import org.trestle.node.turn.EmbeddedTurnRelay;
 import org.trestle.node.turn.RelayAddressPlan;
 import org.trestle.node.turn.TurnConfig;

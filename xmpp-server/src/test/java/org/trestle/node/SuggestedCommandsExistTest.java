@@ -26,7 +26,7 @@ import org.trestle.testing.Repository;
 final class SuggestedCommandsExistTest {
     private static final Path WEB = Repository.file("xmpp-server/src/main/resources/web");
     private static final List<ConsoleCommand<?>> COMMANDS =
-            NodeSubsystems.described().commands();
+            Capabilities.commands().commands();
     private static final CommandMatcher MATCHER = new CommandMatcher(COMMANDS);
     private static final Set<String> FAMILIES = MATCHER.next(List.of());
     private static final String COMMAND = "((?:trestle |(?:" + String.join("|", FAMILIES) + ") )";

@@ -4,6 +4,7 @@ import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -14,22 +15,19 @@ import org.jspecify.annotations.Nullable;
  * is missing here, so a new table cannot be used until its behavior in a backup has been decided.
  */
 public final class TableCatalog {
-    private static final Map<String, TableKind> KINDS = Map.ofEntries(
+    /** The tables of the cluster, the accounts and the XMPP core. Each capability declares its own. */
+    public static final TableCatalog CORE = new TableCatalog(Map.ofEntries(
             // Tables that describe the cluster and its nodes.
             Map.entry("cluster", LIVE_STATE),
             Map.entry(".staged", LIVE_STATE),
             Map.entry(LatestStoreWritePosition.TABLE, LIVE_STATE),
             Map.entry("draining", LIVE_STATE),
             Map.entry(".public-names", LIVE_STATE),
-            Map.entry("alarms-told", LIVE_STATE),
             Map.entry(".migrations", DURABLE_STATE),
             // The progress of a restore, and the accounts and rooms whose stored data a rollback has yet to restore.
             Map.entry(".restore", LIVE_STATE),
             Map.entry("of-account.restoring", LIVE_STATE),
             Map.entry("of-room.restoring", LIVE_STATE),
-            // The schedule of backups is not backed up, because a restored cluster must not delete the backups of the
-            // original one.
-            Map.entry("backup-schedule", LIVE_STATE),
             Map.entry("settings", CONFIGURATION),
             Map.entry("store-limits", CONFIGURATION),
             // This table holds the connection settings of the external database in which records (bulk data) are
@@ -60,13 +58,9 @@ public final class TableCatalog {
             Map.entry("of-account.fast-tokens", LIVE_STATE),
             // Revocations are DURABLE_STATE, like the push registrations and upload slots that they apply to.
             Map.entry("of-account.revocations", DURABLE_STATE),
-            Map.entry("ldap-sources", CONFIGURATION),
-            Map.entry("of-account.ldap-entry", CONFIGURATION),
-            Map.entry("of-account.ldap-profile", DURABLE_STATE),
             Map.entry("of-account.shared-contacts", CONFIGURATION),
             Map.entry("of-account.rosters", CONFIGURATION),
             Map.entry("of-account.blocking", CONFIGURATION),
-            Map.entry("of-account.push", DURABLE_STATE),
             Map.entry("of-account.last-seen", DURABLE_STATE),
             Map.entry("of-account.offline", DURABLE_STATE),
             Map.entry("of-account.offline-taker", LIVE_STATE),
@@ -88,71 +82,41 @@ public final class TableCatalog {
             Map.entry("of-room.vcard", CONFIGURATION),
             Map.entry("of-room.creator", CONFIGURATION),
             Map.entry("room-events", DURABLE_STATE),
-            Map.entry("room-occupants", LIVE_STATE),
+            Map.entry("room-occupants", LIVE_STATE)));
 
-            // Tables for federation with other XMPP servers.
-            Map.entry("federation", CONFIGURATION),
-            Map.entry("federation-links", LIVE_STATE),
-            // Tables of spaces (persistent meeting rooms) and the calls in them.
-            Map.entry("spaces", CONFIGURATION),
-            Map.entry("space-addresses", CONFIGURATION),
-            Map.entry("guest-policy", CONFIGURATION),
-            Map.entry("join-page-images", CONFIGURATION),
-            Map.entry("of-account.guest-admission", LIVE_STATE),
-            Map.entry("of-account.newest-space", LIVE_STATE),
-            Map.entry("space-hosts", LIVE_STATE),
-            Map.entry("calls", LIVE_STATE),
+    private final Map<String, TableKind> kinds;
 
-            // Tables for the Jitsi Meet integration.
-            Map.entry("jitsi", CONFIGURATION),
-            Map.entry("jitsi-tokens", CONFIGURATION),
-            Map.entry("of-room.begun", LIVE_STATE),
-            Map.entry("of-room.av-moderation", LIVE_STATE),
-            Map.entry("of-room.breakout", LIVE_STATE),
-            Map.entry("of-room.files", LIVE_STATE),
-            Map.entry("of-room.metadata", LIVE_STATE),
-            Map.entry("of-room.polls", LIVE_STATE),
-            Map.entry("of-room.speaker-stats", LIVE_STATE),
+    private TableCatalog(Map<String, TableKind> kinds) {
+        this.kinds = Map.copyOf(kinds);
+    }
 
-            // File transfer tables. The bucket setting is DURABLE_STATE, so that rolling back to a backup does not
-            // disconnect the bucket that holds the uploaded files.
-            Map.entry("upload-policy", CONFIGURATION),
-            Map.entry("upload-bucket", DURABLE_STATE),
-            Map.entry("of-account.uploads", DURABLE_STATE),
-            Map.entry("socks-proxy", CONFIGURATION),
-            // Edge proxy tables. The list of edges is DURABLE_STATE, so that rolling back to a backup does not restore
-            // an edge that was removed because it was stolen.
-            Map.entry("edges", DURABLE_STATE),
-            Map.entry("edge-names", CONFIGURATION),
-            // TURN tables. Revocations are DURABLE_STATE, so that rolling back to a backup does not make a revoked
-            // credential valid again.
-            Map.entry("turn-users", CONFIGURATION),
-            Map.entry("turn-keys", CONFIGURATION),
-            Map.entry(".turn-keys", CONFIGURATION),
-            Map.entry("turn-settings", CONFIGURATION),
-            Map.entry("turn-servers", CONFIGURATION),
-            Map.entry(".turn-revoked", DURABLE_STATE),
-            Map.entry(".turn-revocations", DURABLE_STATE),
-            Map.entry(".turn-relays", LIVE_STATE));
-
-    private TableCatalog() {}
+    /** Returns a catalog that also declares these tables. Throws {@link IllegalArgumentException} for a duplicate. */
+    public TableCatalog with(Map<String, TableKind> tables) {
+        Map<String, TableKind> all = new HashMap<>(kinds);
+        tables.forEach((table, kind) -> {
+            if (all.put(table, kind) != null) {
+                throw new IllegalArgumentException("the replicated table \"" + table + "\" is declared twice");
+            }
+        });
+        return new TableCatalog(all);
+    }
 
     /** Returns the names of all declared tables, in order. */
-    public static Set<String> names() {
-        return new TreeSet<>(KINDS.keySet());
+    public Set<String> names() {
+        return new TreeSet<>(kinds.keySet());
     }
 
     /** Returns the kind of a table, or null if this release does not know the table. */
-    public static @Nullable TableKind kindOf(String table) {
-        return KINDS.get(table);
+    public @Nullable TableKind kindOf(String table) {
+        return kinds.get(table);
     }
 
     /** Throws {@link IllegalStateException} if the change puts a row into an undeclared table. Deletions are allowed. */
-    public static void requireDeclared(Change change) {
+    public void requireDeclared(Change change) {
         for (Change.Op op : change.ops()) {
-            if (!op.delete() && !KINDS.containsKey(op.table())) {
+            if (!op.delete() && !kinds.containsKey(op.table())) {
                 throw new IllegalStateException("the replicated table \"" + op.table()
-                        + "\" is not declared; add it to TableCatalog as configuration or live state");
+                        + "\" is not declared; declare it in its capability as configuration or live state");
             }
         }
     }

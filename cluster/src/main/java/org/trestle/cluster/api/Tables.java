@@ -89,6 +89,9 @@ public interface Tables {
     /** Returns a snapshot of all tables at one log index. */
     TablesSnapshot image();
 
+    /** Returns the tables that this release declares. */
+    TableCatalog catalog();
+
     /**
      * Stages one piece of a change that is too large for one log entry. It has no effect until {@link #commitStaged},
      * which all members must support.

@@ -13,6 +13,9 @@ public interface TablesSnapshot {
     /** Returns the last log index that the snapshot includes. */
     long index();
 
+    /** Returns the tables that this release declares. */
+    TableCatalog catalog();
+
     /** Returns the sorted names of the non-empty tables. */
     Set<String> names();
 

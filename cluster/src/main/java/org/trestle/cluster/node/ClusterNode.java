@@ -67,7 +67,8 @@ public final class ClusterNode implements Cluster, Membership {
             ExecutorService files,
             CrashPoint crashes) {
         this.components = components;
-        this.declaredTables = components.tables().declaredOnly();
+        this.declaredTables =
+                components.tables().withCatalog(components.settings().tables()).declaredOnly();
         this.host = host;
         this.files = files;
         this.commands = new MembershipCommands(host, components.links().nonMemberClient(), components.trust(), crashes);

@@ -4,6 +4,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.log.LogTuning;
 
 /**
@@ -17,6 +18,7 @@ import org.trestle.cluster.log.LogTuning;
  * @param tuning the timing of the log
  * @param lease how long the node serves without quorum before it fences itself; also the silence after which a peer
  *     counts as down
+ * @param tables the tables that may be written
  */
 public record ClusterSettings(
         Path data,
@@ -25,7 +27,8 @@ public record ClusterSettings(
         NodeAddress cluster,
         NodeAddress client,
         LogTuning tuning,
-        Duration lease) {
+        Duration lease,
+        TableCatalog tables) {
 
     /** The default cluster port. */
     public static final int PORT = 5290;
@@ -47,5 +50,21 @@ public record ClusterSettings(
     public static ClusterSettings of(
             Path data, String name, InetSocketAddress bind, NodeAddress cluster, NodeAddress client) {
         return new ClusterSettings(data, name, bind, cluster, client, LogTuning.LAN, LEASE);
+    }
+
+    /** Creates settings that allow only the tables of {@link TableCatalog#CORE}. */
+    public ClusterSettings(
+            Path data,
+            String name,
+            InetSocketAddress bind,
+            NodeAddress cluster,
+            NodeAddress client,
+            LogTuning tuning,
+            Duration lease) {
+        this(data, name, bind, cluster, client, tuning, lease, TableCatalog.CORE);
+    }
+
+    public ClusterSettings withTables(TableCatalog catalog) {
+        return new ClusterSettings(data, name, bind, cluster, client, tuning, lease, catalog);
     }
 }

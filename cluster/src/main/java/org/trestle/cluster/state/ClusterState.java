@@ -31,6 +31,7 @@ import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
 import org.trestle.cluster.api.StateFingerprint;
+import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.cluster.log.StateMachine;
 
@@ -360,13 +361,13 @@ public final class ClusterState implements StateMachine {
     }
 
     /** Returns an immutable view of all tables at one log index. Thread-safe. */
-    public TablesSnapshot tablesImage() {
+    public TablesSnapshot tablesImage(TableCatalog catalog) {
         synchronized (applying) {
-            return new Rows(appliedIndex, tables.tables());
+            return new Rows(catalog, appliedIndex, tables.tables());
         }
     }
 
-    private record Rows(long index, Map<String, SortedRows> tables) implements TablesSnapshot {
+    private record Rows(TableCatalog catalog, long index, Map<String, SortedRows> tables) implements TablesSnapshot {
         @Override
         public Set<String> names() {
             return new TreeSet<>(tables.keySet());

@@ -31,6 +31,7 @@ public final class StateMachineTables implements Tables {
     private final Supplier<ReplicatedLog> log;
     private final ApplyBarrier others;
     private final CommandSubmitter submission;
+    private final TableCatalog catalog;
     private final boolean declaredOnly;
 
     /**
@@ -38,11 +39,16 @@ public final class StateMachineTables implements Tables {
      * a cluster.
      */
     public StateMachineTables(ClusterState state, Supplier<ReplicatedLog> log, ApplyBarrier others) {
-        this(state, log, others, false);
+        this(state, log, others, TableCatalog.CORE, false);
     }
 
     private StateMachineTables(
-            ClusterState state, Supplier<ReplicatedLog> log, ApplyBarrier others, boolean declaredOnly) {
+            ClusterState state,
+            Supplier<ReplicatedLog> log,
+            ApplyBarrier others,
+            TableCatalog catalog,
+            boolean declaredOnly) {
+        this.catalog = catalog;
         this.declaredOnly = declaredOnly;
         this.state = state;
         this.log = log;
@@ -50,14 +56,24 @@ public final class StateMachineTables implements Tables {
         this.submission = new CommandSubmitter(log, state.commitLatency()::record);
     }
 
-    /** Returns a view of the same tables that refuses to write a table which is missing from {@link TableCatalog}. */
+    /** Returns a view of the same tables that refuses to write a table which is missing from the catalog. */
     public StateMachineTables declaredOnly() {
-        return new StateMachineTables(state, log, others, true);
+        return new StateMachineTables(state, log, others, catalog, true);
+    }
+
+    /** Returns a view of the same tables with another catalog than {@link TableCatalog#CORE}. */
+    public StateMachineTables withCatalog(TableCatalog other) {
+        return new StateMachineTables(state, log, others, other, declaredOnly);
+    }
+
+    @Override
+    public TableCatalog catalog() {
+        return catalog;
     }
 
     private void checkDeclared(Change change) {
         if (declaredOnly) {
-            TableCatalog.requireDeclared(change);
+            catalog.requireDeclared(change);
         }
     }
 
@@ -157,7 +173,7 @@ public final class StateMachineTables implements Tables {
 
     @Override
     public TablesSnapshot image() {
-        return state.tablesImage();
+        return state.tablesImage(catalog);
     }
 
     @Override

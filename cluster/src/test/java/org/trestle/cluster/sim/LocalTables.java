@@ -9,19 +9,35 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
 
 /** Tables of a cluster of one, in memory: every write is complete when the call returns. */
 public final class LocalTables implements Tables {
     private final LocalNode node;
+    private final Tables tables;
 
     public LocalTables() {
         this(new LocalNode());
     }
 
     public LocalTables(LocalNode node) {
+        this(node, TableCatalog.CORE);
+    }
+
+    public LocalTables(TableCatalog catalog) {
+        this(new LocalNode(), catalog);
+    }
+
+    private LocalTables(LocalNode node, TableCatalog catalog) {
         this.node = node;
+        this.tables = node.tables().withCatalog(catalog);
+    }
+
+    @Override
+    public TableCatalog catalog() {
+        return tables.catalog();
     }
 
     /** Makes every write fail with this message, as without a quorum. Null restores normal operation. */
@@ -31,76 +47,76 @@ public final class LocalTables implements Tables {
 
     @Override
     public CompletionStage<Outcome> commit(Change change) {
-        return node.tables().commit(change);
+        return tables.commit(change);
     }
 
     @Override
     public @Nullable Row get(String table, String key) {
-        return node.tables().get(table, key);
+        return tables.get(table, key);
     }
 
     @Override
     public List<Row> rows(String table) {
-        return node.tables().rows(table);
+        return tables.rows(table);
     }
 
     @Override
     public List<Row> rows(String table, String prefix) {
-        return node.tables().rows(table, prefix);
+        return tables.rows(table, prefix);
     }
 
     @Override
     public Iterator<Row> rowsFrom(String table, int offset) {
-        return node.tables().rowsFrom(table, offset);
+        return tables.rowsFrom(table, offset);
     }
 
     @Override
     public int size(String table) {
-        return node.tables().size(table);
+        return tables.size(table);
     }
 
     @Override
     public Set<String> names() {
-        return node.tables().names();
+        return tables.names();
     }
 
     @Override
     public TablesSnapshot image() {
-        return node.tables().image();
+        return tables.image();
     }
 
     @Override
     public CompletionStage<Void> stage(String name, int number, Change piece) {
-        return node.tables().stage(name, number, piece);
+        return tables.stage(name, number, piece);
     }
 
     @Override
     public CompletionStage<Outcome> commitStaged(String name, int pieces) {
-        return node.tables().commitStaged(name, pieces);
+        return tables.commitStaged(name, pieces);
     }
 
     @Override
     public ListenerRegistration watch(String table, BiConsumer<@Nullable Row, @Nullable Row> listener) {
-        return node.tables().watch(table, listener);
+        return tables.watch(table, listener);
     }
 
     @Override
     public void batch(Runnable committing) {
-        node.tables().batch(committing);
+        tables.batch(committing);
     }
 
     @Override
     public ListenerRegistration onBatchApplied(Runnable task) {
-        return node.tables().onBatchApplied(task);
+        return tables.onBatchApplied(task);
     }
 
     @Override
     public CompletionStage<Void> barrier() {
-        return node.tables().barrier();
+        return tables.barrier();
     }
 
     @Override
     public CompletionStage<Void> awaitAppliedEverywhere() {
-        return node.tables().awaitAppliedEverywhere();
+        return tables.awaitAppliedEverywhere();
     }
 }

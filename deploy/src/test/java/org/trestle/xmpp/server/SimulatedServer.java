@@ -81,7 +81,16 @@ public final class SimulatedServer {
                 .withFederation(new FederationSettings(
                         List.of(), new FederationTls(null, null), dialer, buffers, ProxyProtocol.none()));
         server = XmppServer.open(
-                        settings, cluster, store, new AnyPassword(), accounts, callBridges, loops, timers, registry)
+                        settings,
+                        List.of(),
+                        cluster,
+                        store,
+                        new AnyPassword(),
+                        accounts,
+                        callBridges,
+                        loops,
+                        timers,
+                        registry)
                 .toCompletableFuture()
                 .getNow(null);
     }

@@ -29,6 +29,7 @@ import org.trestle.node.pki.PkiException;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.subsystem.BackupSection;
 
 /**
  * Creates backups. A backup contains this node's replicated tables as of one log index, and the local files of every

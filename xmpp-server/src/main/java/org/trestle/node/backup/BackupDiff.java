@@ -65,11 +65,11 @@ final class BackupDiff {
 
     void find(BackupReader backup) throws ConsoleException, IOException {
         Set<String> left = new TreeSet<>(now.names());
-        left.removeIf(table -> !BackupTables.isSaved(table) || RoomBackup.isRoomTable(table));
+        left.removeIf(table -> !BackupTables.isSaved(now.catalog(), table) || RoomBackup.isRoomTable(table));
         while (!backup.table().isEmpty()) {
             left.remove(backup.table());
             tracksDeletions |= backup.table().equals(DeletedAccountTombstones.MIGRATIONS);
-            if (!BackupTables.isSaved(backup.table())) {
+            if (!BackupTables.isSaved(now.catalog(), backup.table())) {
                 // Read past this table without restoring it. Backups from earlier releases contain tables of transient
                 // state, such as room occupants, which must not be restored.
                 readTable(backup, row -> {});
@@ -147,7 +147,7 @@ final class BackupDiff {
     }
 
     private boolean isPreserved(String table) {
-        return running && BackupTables.isPreservedOnRollback(table);
+        return running && BackupTables.isPreservedOnRollback(now.catalog(), table);
     }
 
     /** Handles a row that exists now but is not in the backup. */

@@ -10,6 +10,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.node.shell.UnusableFileException;
+import org.trestle.node.subsystem.BackupSection;
 
 /** Reads a backup sequentially, once. Any defect in the file causes an {@link UnusableFileException}. */
 final class BackupReader {

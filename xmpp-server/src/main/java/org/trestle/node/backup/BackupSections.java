@@ -17,6 +17,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.node.console.DataLoss;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.subsystem.BackupSection;
 import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
 /** Saves and restores the registered {@link BackupSection}s. Its methods block. */

@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.cluster.state.StateHeapEstimator;
+import org.trestle.node.subsystem.BackupSection;
 
 /**
  * A summary of the content of a backup.

@@ -28,8 +28,8 @@ final class BackupTables {
      * Returns whether backups include the table. Tables of transient state and tables that this release does not know
      * are excluded.
      */
-    static boolean isSaved(String table) {
-        TableKind kind = TableCatalog.kindOf(table);
+    static boolean isSaved(TableCatalog catalog, String table) {
+        TableKind kind = catalog.kindOf(table);
         return kind != null && kind != TableKind.LIVE_STATE;
     }
 
@@ -37,8 +37,8 @@ final class BackupTables {
      * Returns whether a rollback keeps the table's current rows. Rows that belong to an account are kept only if that
      * account still exists.
      */
-    static boolean isPreservedOnRollback(String table) {
-        return TableCatalog.kindOf(table) == TableKind.DURABLE_STATE;
+    static boolean isPreservedOnRollback(TableCatalog catalog, String table) {
+        return catalog.kindOf(table) == TableKind.DURABLE_STATE;
     }
 
     /**

@@ -14,6 +14,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.subsystem.BackupSection;
 import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
 /** Writes a backup row by row, holding at most one block in memory. */
@@ -91,8 +92,9 @@ final class BackupWriter {
     }
 
     private static List<String> order(TablesSnapshot tables) {
-        List<String> names = new ArrayList<>(
-                tables.names().stream().filter(BackupTables::isSaved).toList());
+        List<String> names = new ArrayList<>(tables.names().stream()
+                .filter(table -> BackupTables.isSaved(tables.catalog(), table))
+                .toList());
         names.remove(BackupTables.ACCOUNTS);
         names.add(
                 0,

@@ -95,7 +95,7 @@ final class RollbackPreview {
     }
 
     void count(Change.Op op) {
-        if (BackupTables.isPreservedOnRollback(op.table())
+        if (BackupTables.isPreservedOnRollback(now.catalog(), op.table())
                 && BackupTables.owner(op.table(), op.key()).isEmpty()) {
             // Do not count tombstones and room history. They change only together with their account or room, which is
             // counted.

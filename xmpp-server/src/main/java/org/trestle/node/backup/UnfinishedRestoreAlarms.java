@@ -5,9 +5,9 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.node.console.DestructiveOperationLock;
-import org.trestle.node.diagnostics.alarms.Alarm;
-import org.trestle.node.diagnostics.alarms.AlarmTracker;
 
 /** Raises an alarm for each restore or rollback that was interrupted and has not been repeated. */
 public final class UnfinishedRestoreAlarms implements AlarmTracker.Source {

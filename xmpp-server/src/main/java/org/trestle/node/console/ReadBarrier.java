@@ -47,4 +47,9 @@ public final class ReadBarrier {
                 ? ""
                 : ", from " + DurationText.format(lastContacts.get(others - 1)) + " ago";
     }
+
+    /** Waits until this node has applied all committed changes, and fails if it cannot. For commands that change what they read. */
+    public static void require(Cluster cluster) throws ConsoleException {
+        Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
+    }
 }

@@ -2,8 +2,8 @@ package org.trestle.node.drain;
 
 import java.util.List;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.node.diagnostics.alarms.Alarm;
-import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.xmpp.policy.DrainingNodes;
 
 /** Raises an alarm for each draining node. A drain is intentional, but easily forgotten. */

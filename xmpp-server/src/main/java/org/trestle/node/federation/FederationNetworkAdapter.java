@@ -71,10 +71,6 @@ public final class FederationNetworkAdapter implements RemoteServerDialer, AutoC
                 proxies.rules());
     }
 
-    public FederationTls tls() {
-        return tls;
-    }
-
     @Override
     public CompletionStage<List<Target>> targets(String domain) {
         return lookup.targets(domain);

@@ -21,10 +21,10 @@ import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Subsystem;
+import org.trestle.node.domains.DomainArguments;
 import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.TurnAdminOperations;
-import org.trestle.node.xmpp.DomainCommands;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
 import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
@@ -134,7 +134,7 @@ public final class JitsiCommands implements Subsystem {
     }
 
     private EnableResult enable(ConsoleRequest request) throws ConsoleException {
-        String domain = DomainCommands.hostName(request.argument(0));
+        String domain = DomainArguments.hostName(request.argument(0));
         JitsiInstallation installation = JitsiInstallation.of(domain, request.has(DOCKER));
         JitsiInstallation before = JitsiInstallations.of(cluster.tables(), domain);
         if (before != null && !before.equals(installation)) {
@@ -150,7 +150,7 @@ public final class JitsiCommands implements Subsystem {
                 installation.alias(),
                 installation.rooms(),
                 installation.breweries())) {
-            DomainCommands.checkNotCallBridgeAddress(callBridges, settings, each);
+            DomainArguments.checkNotCallBridgeAddress(callBridges, settings, each);
         }
         Change.Builder change = Change.of();
         // If passwords are already required, keep that setting even without --passwords. Repeating the command must not
@@ -158,7 +158,7 @@ public final class JitsiCommands implements Subsystem {
         boolean passwords = request.has(PASSWORDS) || (before != null && settings.anonymous(installation.guests()));
         List<String> logins = new ArrayList<>(List.of(domain, installation.serviceAccountDomain()));
         if (passwords) {
-            DomainCommands.checkNotCallBridgeAddress(callBridges, settings, installation.guests());
+            DomainArguments.checkNotCallBridgeAddress(callBridges, settings, installation.guests());
             logins.add(installation.guests());
             ClusterWideSetting.anonymous(installation.guests()).put(change, true);
             MucServiceDomains.put(change, "conference." + installation.guests(), false);
@@ -228,7 +228,7 @@ public final class JitsiCommands implements Subsystem {
     }
 
     private Confirmation disable(ConsoleRequest request) throws ConsoleException {
-        String domain = DomainCommands.canonical(request.argument(0));
+        String domain = DomainArguments.canonical(request.argument(0));
         JitsiInstallation installation = JitsiInstallations.of(cluster.tables(), domain);
         if (installation == null) {
             return Confirmation.of("Jitsi Meet is not set up for " + domain + "; nothing was changed");

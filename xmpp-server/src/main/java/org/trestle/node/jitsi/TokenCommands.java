@@ -16,8 +16,8 @@ import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.SecretFileParser;
+import org.trestle.node.domains.DomainArguments;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.xmpp.DomainCommands;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
 import org.trestle.xmpp.feature.jitsi.token.KeyFormatException;
 import org.trestle.xmpp.feature.jitsi.token.SigningKeys;
@@ -61,7 +61,7 @@ final class TokenCommands {
     }
 
     private Confirmation enable(ConsoleRequest request) throws ConsoleException, IOException {
-        String domain = DomainCommands.canonical(request.argument(0));
+        String domain = DomainArguments.canonical(request.argument(0));
         if (JitsiInstallations.of(cluster.tables(), domain) == null) {
             throw new ConsoleException(
                     ErrorCategory.MISSING,
@@ -176,7 +176,7 @@ final class TokenCommands {
     }
 
     private Confirmation disable(ConsoleRequest request) throws ConsoleException {
-        String domain = DomainCommands.canonical(request.argument(0));
+        String domain = DomainArguments.canonical(request.argument(0));
         if (TokenSettings.of(cluster.tables(), domain) == null) {
             return Confirmation.of(domain + " does not require tokens; nothing was changed");
         }

@@ -35,8 +35,8 @@ import org.trestle.auth.scram.PasswordVerdict;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.time.Timers;
-import org.trestle.node.diagnostics.alarms.Alarm;
-import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -45,6 +45,9 @@ import org.trestle.node.shell.ConsoleException;
  * Thread-safe.
  */
 public final class LdapService implements ExternalPasswordVerifier, AlarmTracker.Source, AutoCloseable {
+    public static final String LDAP_UNAVAILABLE = "ldapUnavailable";
+    public static final String LDAP_SYNC_INCOMPLETE = "ldapSyncIncomplete";
+
     /**
      * The pause between two synchronizations with the directory. The pause and the synchronization together must take
      * less than a minute, which is the deadline for ending a disabled user's sessions.
@@ -143,7 +146,7 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
             if (outage != null && links.hasSource(domain)) {
                 alarms.add(
                         new Alarm(
-                                Alarm.LDAP_UNAVAILABLE,
+                                LDAP_UNAVAILABLE,
                                 domain,
                                 "connectFailure",
                                 "the LDAP directory of " + domain + " cannot be used: " + outage,
@@ -151,7 +154,7 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
             }
             if (!problems.isEmpty() && links.hasSource(domain)) {
                 alarms.add(new Alarm(
-                        Alarm.LDAP_SYNC_INCOMPLETE,
+                        LDAP_SYNC_INCOMPLETE,
                         domain,
                         "error",
                         "the LDAP directory of " + domain + " is not fully synchronized: "

@@ -24,10 +24,10 @@ import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Subsystem;
+import org.trestle.node.domains.DomainArguments;
 import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.AtomicFileOutputStream;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.xmpp.CallBridgeCommands;
 import org.trestle.xmpp.feature.calls.live.AvailableCallBridge;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
 
@@ -156,7 +156,7 @@ public final class BridgeSetupCommands implements Subsystem {
         AtomicFileOutputStream file = output == null ? null : request.terminal().create(output, request.has("--force"));
         CallBridge bridge = parts.callBridges().find(name);
         if (bridge == null) {
-            CallBridgeCommands.checkAddressIsFree(services.cluster(), settings, name);
+            DomainArguments.checkAddressIsFree(services.cluster(), settings, name);
             bridge = Await.appliedEverywhere(
                     services.cluster(), parts.callBridges().add(name));
         }

@@ -8,13 +8,15 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.node.diagnostics.alarms.Alarm;
-import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.xmpp.feature.calls.live.LiveCallStore;
 import org.trestle.xmpp.feature.calls.space.MeetingSpaceStore;
 
 /** Raises an alarm when spaces exist but no call bridge can host them, and publishes the metrics of calls. Thread-safe. */
 public final class MeetingSpaceAlarms implements AlarmTracker.Source {
+    public static final String SPACES_UNAVAILABLE = "spacesUnavailable";
+
     /**
      * How long spaces may be without a call bridge before the alarm is raised. This gives a bridge time to restart, or
      * to connect after this node starts.
@@ -54,7 +56,7 @@ public final class MeetingSpaceAlarms implements AlarmTracker.Source {
         return lastHealthy.plus(GRACE).isAfter(now)
                 ? List.of()
                 : List.of(new Alarm(
-                        Alarm.SPACES_UNAVAILABLE,
+                        SPACES_UNAVAILABLE,
                         "spaces",
                         "noCallBridge",
                         BridgeSetupCommands.NO_BRIDGE,

@@ -2,8 +2,8 @@ package org.trestle.node.store;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.trestle.node.diagnostics.alarms.Alarm;
-import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.replica.StoreHealth;
 import org.trestle.store.replica.StoreLimits;

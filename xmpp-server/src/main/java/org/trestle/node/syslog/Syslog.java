@@ -2,8 +2,8 @@ package org.trestle.node.syslog;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.trestle.node.diagnostics.alarms.Alarm;
-import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.node.diagnostics.log.LogBuffer;
 import org.trestle.node.diagnostics.log.LogLine;
 import org.trestle.node.settings.LocalSyslogSettings;
@@ -11,6 +11,8 @@ import org.trestle.node.settings.LocalSyslogSettings.Server;
 
 /** Forwards each line of the node's log to the configured syslog servers. Thread-safe. */
 public final class Syslog implements AlarmTracker.Source, AutoCloseable {
+    public static final String SYSLOG_UNAVAILABLE = "syslogServerUnavailable";
+
     private final SyslogFormat format;
     private final LogBuffer buffer;
     private volatile List<SyslogSender> senders = List.of();
@@ -58,7 +60,7 @@ public final class Syslog implements AlarmTracker.Source, AutoCloseable {
         return senders.stream()
                 .filter(sender -> sender.failure() != null)
                 .map(sender -> new Alarm(
-                        Alarm.SYSLOG_UNAVAILABLE,
+                        SYSLOG_UNAVAILABLE,
                         sender.server().toString(),
                         "serviceUnavailable",
                         "this node's log does not reach the syslog server " + sender.server() + ": " + sender.failure(),

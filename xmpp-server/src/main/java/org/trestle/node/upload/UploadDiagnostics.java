@@ -4,15 +4,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.node.console.DestructiveOperationLock;
 import org.trestle.node.console.DiagnosticFinding;
-import org.trestle.node.diagnostics.alarms.Alarm;
-import org.trestle.node.diagnostics.alarms.AlarmTracker;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.node.upload.storage.UploadMaintenance;
 
 /** Reports the problems of file uploads on this node, as alarms and as findings of {@code trestle doctor}. */
 public final class UploadDiagnostics implements AlarmTracker.Source {
+    public static final String UPLOAD_DISK_FULL = "uploadDiskFull";
+    public static final String UPLOADS_AT_RISK = "uploadCopiesMissing";
+    public static final String UPLOADS_LOST = "uploadsLost";
+    public static final String S3_UNAVAILABLE = "s3Unavailable";
+
     private static final Pattern IP_ADDRESS_ORIGIN = Pattern.compile("https://([\\d.]+|\\[.+])(:\\d+)?");
 
     private final String node;
@@ -30,7 +35,7 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
         String bucketFailure = uploads.bucket.failure();
         if (bucketFailure != null) {
             alarms.add(alarm(
-                    Alarm.S3_UNAVAILABLE,
+                    S3_UNAVAILABLE,
                     "S3 storage is unavailable: " + bucketFailure
                             + "; its files cannot be downloaded, and new files stay on the nodes' disks",
                     "check the S3 server; \"xmpp upload s3 enable\" replaces the URL and the keys"));
@@ -39,7 +44,7 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
         if (health.failed() > 0) {
             alarms.add(
                     alarm(
-                            Alarm.UPLOADS_AT_RISK,
+                            UPLOADS_AT_RISK,
                             "cannot restore the copies of " + health.failed() + " uploaded files: " + health.reason(),
                             "start the nodes that are down, or free disk space; \"xmpp upload del\" removes a file that is lost"));
         }
@@ -48,7 +53,7 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
         if (lost > 0 && !DestructiveOperationLock.isHeld(uploads.cluster)) {
             alarms.add(
                     alarm(
-                            Alarm.UPLOADS_LOST,
+                            UPLOADS_LOST,
                             (lost == 1 ? "1 uploaded file has" : lost + " uploaded files have")
                                     + " no intact copy, and backups are incomplete for that reason",
                             "\"xmpp upload list --lost\" lists such files; copy them back from a former node, or remove them with \"xmpp upload del\""));
@@ -56,7 +61,7 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
         if (!health.hasSpace() && uploads.isOffered()) {
             alarms.add(
                     alarm(
-                            Alarm.UPLOAD_DISK_FULL,
+                            UPLOAD_DISK_FULL,
                             "uploads are refused, because the disk has reached the reserve for the node's other data",
                             "free disk space, keep files for fewer days with \"xmpp upload limits\", or move them with \"xmpp upload s3 enable\""));
         }

@@ -3,7 +3,7 @@ package org.trestle.node.upload;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.VersionedEncoding;
-import org.trestle.node.backup.BackupSection;
+import org.trestle.node.subsystem.BackupSection;
 import org.trestle.node.upload.catalog.UploadRecord;
 
 /**

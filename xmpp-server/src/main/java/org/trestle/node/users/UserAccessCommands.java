@@ -10,9 +10,9 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.feature.devices.UserDeviceCommands;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
@@ -25,10 +25,6 @@ public final class UserAccessCommands {
     public UserAccessCommands(Cluster cluster, Accounts accounts) {
         this.cluster = cluster;
         this.accounts = accounts;
-    }
-
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<UserAccessCommands, ?>> definitions() {

@@ -7,7 +7,6 @@ import org.trestle.auth.accounts.AccountQuery;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
@@ -46,10 +45,6 @@ public final class UserSearchCommands {
     public UserSearchCommands(Cluster cluster, Accounts accounts) {
         this.cluster = cluster;
         this.accounts = accounts;
-    }
-
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<UserSearchCommands, ?>> definitions() {

@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,7 +41,6 @@ import org.trestle.node.web.api.CommandRoute;
 import org.trestle.node.web.api.OpenApiRoute;
 import org.trestle.node.web.api.WebCommandExecutor;
 import org.trestle.node.web.join.BrowserFailoverHosts;
-import org.trestle.node.web.join.JoinRoute;
 import org.trestle.node.web.login.AdminAuthenticator;
 import org.trestle.node.web.login.LoginRoute;
 import org.trestle.node.web.pages.PageFiles;
@@ -63,7 +63,7 @@ public final class WebService {
     private final ConcurrentHandshakeLimiter gate;
     private final HttpServer server;
     private final HttpServer plain;
-    private final SharedPortProtocol socks;
+    private final List<SharedPortProtocol> protocols;
     private final List<SharedPort> ports = new ArrayList<>();
 
     /**
@@ -74,11 +74,10 @@ public final class WebService {
      * @param commands the console commands
      * @param apiV1 the dependencies of the {@code /api/v1} API
      * @param evidence accepts the reports of checks from outside
-     * @param join admits guests to calls
      * @param others the nodes to which browsers fail over
      * @param challenges answers ACME HTTP-01 challenges
-     * @param uploads accepts and serves the users' files
-     * @param socks the SOCKS5 proxy, which shares the HTTPS port
+     * @param routes the routes of the capabilities, such as uploads
+     * @param protocols the protocols that share the HTTPS port, such as the SOCKS5 proxy
      */
     public record Dependencies(
             NodeConfig config,
@@ -98,11 +97,11 @@ public final class WebService {
             ApiV1Route.Parts apiV1,
             ClusterRelayRegistry relays,
             ProbeReportRoute evidence,
-            JoinRoute join,
+
             BrowserFailoverHosts others,
             HttpRoute challenges,
-            HttpRoute uploads,
-            SharedPortProtocol socks,
+            List<HttpRoute> routes,
+            List<SharedPortProtocol> protocols,
             PageFiles pages,
             ConcurrentHandshakeLimiter gate) {}
 
@@ -112,7 +111,7 @@ public final class WebService {
         this.loops = dependencies.loops();
         this.buffers = dependencies.buffers();
         this.gate = dependencies.gate();
-        this.socks = dependencies.socks();
+        this.protocols = dependencies.protocols();
         this.commandExecutor = new WebCommandExecutor(config.console());
         this.server = new HttpServer(new HttpServer.Settings(
                 routes(dependencies, commandExecutor),
@@ -157,7 +156,7 @@ public final class WebService {
     static List<HttpRoute> guestRoutes(Dependencies dependencies) {
         WebConfig web = dependencies.web();
         XmppConfig.Limits limits = dependencies.limits();
-        return List.of(
+        List<HttpRoute> all = new ArrayList<>(List.of(
                 new CorsRoute(new HostMetaRoute(), web.origins()),
                 new CorsRoute(
                         new XmppWebSocketRoute(dependencies.xmpp()::web, limits.unauthenticated(), limits.stanza()),
@@ -167,9 +166,9 @@ public final class WebService {
                         web.origins()),
                 dependencies.challenges(),
                 dependencies.evidence().identityRoute(),
-                dependencies.evidence().probeRoute(),
-                dependencies.uploads(),
-                dependencies.join());
+                dependencies.evidence().probeRoute()));
+        all.addAll(dependencies.routes());
+        return all;
     }
 
     static Supplier<SslContext> tls(Dependencies dependencies, SniKeyManager keys) throws ConsoleException {
@@ -205,7 +204,11 @@ public final class WebService {
 
     /** Opens the ports. XMPP and TURN work without them, so a port that is in use is only logged as a warning. */
     void open() throws ConsoleException {
-        open(List.of(server, socks), config.listen().web(), "HTTPS", "trestle.listen.web");
+        open(
+                Stream.concat(Stream.of(server), protocols.stream()).toList(),
+                config.listen().web(),
+                "HTTPS",
+                "trestle.listen.web");
         open(List.of(plain), config.listen().http(), "HTTP", "trestle.listen.http");
     }
 

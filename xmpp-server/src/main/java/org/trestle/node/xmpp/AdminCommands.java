@@ -7,7 +7,6 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
@@ -25,10 +24,6 @@ public final class AdminCommands {
     public AdminCommands(Cluster cluster, Accounts accounts) {
         this.cluster = cluster;
         this.accounts = accounts;
-    }
-
-    public List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<AdminCommands, ?>> definitions() {

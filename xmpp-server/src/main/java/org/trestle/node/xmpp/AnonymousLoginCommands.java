@@ -5,11 +5,11 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
+import org.trestle.node.domains.DomainArguments;
 import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.ConsoleException;
 
@@ -27,10 +27,6 @@ public final class AnonymousLoginCommands {
     public AnonymousLoginCommands(Cluster cluster, ClusterWideSettingsStore settings) {
         this.cluster = cluster;
         this.settings = settings;
-    }
-
-    public List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<AnonymousLoginCommands, ?>> definitions() {
@@ -54,7 +50,7 @@ public final class AnonymousLoginCommands {
     }
 
     private Confirmation enable(ConsoleRequest request) throws ConsoleException {
-        String domain = DomainCommands.canonical(request.argument(0));
+        String domain = DomainArguments.canonical(request.argument(0));
         if (!settings.domainNames().contains(domain)) {
             throw new ConsoleException("the domain " + domain + " is not served; add it with \"xmpp multi_domain add "
                     + domain + "\" first");
@@ -64,7 +60,7 @@ public final class AnonymousLoginCommands {
     }
 
     private Confirmation disable(ConsoleRequest request) throws ConsoleException {
-        String domain = DomainCommands.canonical(request.argument(0));
+        String domain = DomainArguments.canonical(request.argument(0));
         if (!settings.anonymous(domain)) {
             return Confirmation.of("anonymous login is already disabled for " + domain + "; nothing was changed");
         }

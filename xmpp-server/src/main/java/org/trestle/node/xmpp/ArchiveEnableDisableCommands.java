@@ -5,7 +5,6 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
@@ -28,10 +27,6 @@ public final class ArchiveEnableDisableCommands {
     public ArchiveEnableDisableCommands(Cluster cluster, ClusterWideSettingsStore settings) {
         this.cluster = cluster;
         this.settings = settings;
-    }
-
-    public List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<ArchiveEnableDisableCommands, ?>> definitions() {

@@ -3,11 +3,8 @@ package org.trestle.node.xmpp;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.Secret;
@@ -24,10 +21,9 @@ import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Subsystem;
 import org.trestle.node.console.Usage;
+import org.trestle.node.domains.DomainArguments;
 import org.trestle.node.settings.ClusterWideSettingsStore;
-import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.feature.muc.store.MucServiceDomains;
 
 /** The {@code xmpp callbridge} commands, which manage the call bridges that may connect to the cluster. */
 public final class CallBridgeCommands implements Subsystem {
@@ -114,7 +110,7 @@ public final class CallBridgeCommands implements Subsystem {
     }
 
     private CallBridgeView add(ConsoleRequest request) throws ConsoleException {
-        checkAddressIsFree(cluster, settings, request.argument(0));
+        DomainArguments.checkAddressIsFree(cluster, settings, request.argument(0));
         CallBridge bridge = Await.appliedEverywhere(cluster, callBridges.add(request.argument(0)));
         return view(bridge, true, false);
     }
@@ -127,33 +123,10 @@ public final class CallBridgeCommands implements Subsystem {
         } catch (IllegalArgumentException unusable) {
             throw new ConsoleException(unusable.getMessage() + "; nothing was changed", unusable);
         }
-        checkAddressIsFree(cluster, settings, request.argument(0));
+        DomainArguments.checkAddressIsFree(cluster, settings, request.argument(0));
         CallBridge bridge = Await.appliedEverywhere(cluster, callBridges.addSecret(request.argument(0), secret));
         return Confirmation.of(
                 "callbridge " + bridge.name() + " has the secret with the fingerprint " + bridge.fingerprint());
-    }
-
-    /** Rejects a call bridge name whose address would collide with a served domain or a MUC service. */
-    public static void checkAddressIsFree(Cluster cluster, ClusterWideSettingsStore settings, String name)
-            throws ConsoleException {
-        List<String> domains =
-                settings.domains().stream().map(HostedDomain::name).toList();
-        Set<String> rooms = MucServiceDomains.all(cluster.tables(), domains);
-        for (String domain : domains) {
-            String address = name.toLowerCase(Locale.ROOT) + "." + domain;
-            if (domains.contains(address)) {
-                throw new ConsoleException(
-                        ErrorCategory.CONFLICT,
-                        address + " is a domain of this server; choose another name, or run \"xmpp multi_domain del "
-                                + address + "\" first");
-            }
-            if (rooms.contains(address)) {
-                throw new ConsoleException(
-                        ErrorCategory.CONFLICT,
-                        address + " is the domain of a MUC service; choose another name, or run \"xmpp muc del "
-                                + address + "\" first");
-            }
-        }
     }
 
     private Confirmation del(ConsoleRequest request) throws ConsoleException {

@@ -4,10 +4,8 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
-import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.node.config.DomainName;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
@@ -17,13 +15,12 @@ import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Subsystem;
+import org.trestle.node.domains.DomainArguments;
 import org.trestle.node.pki.TlsIdentityArgumentLoader;
 import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.HostedDomain.NamedPem;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.jid.DomainJid;
-import org.trestle.xmpp.jid.Jid;
 
 /** The {@code xmpp domain} and {@code xmpp multi_domain} commands, which manage the cluster's domains. */
 public final class DomainCommands implements Subsystem {
@@ -96,12 +93,12 @@ public final class DomainCommands implements Subsystem {
     }
 
     private Confirmation domain(ConsoleRequest request) throws ConsoleException {
-        String domain = hostName(request.argument(0));
+        String domain = DomainArguments.hostName(request.argument(0));
         String former = settings.domain();
         if (domain.equals(former)) {
             return Confirmation.of("the domain is already " + domain);
         }
-        checkNotCallBridgeAddress(domain);
+        DomainArguments.checkNotCallBridgeAddress(callBridges, settings, domain);
         Await.appliedEverywhere(cluster, settings.domain(domain));
         return former == null
                 ? Confirmation.of("the domain is " + domain)
@@ -112,7 +109,7 @@ public final class DomainCommands implements Subsystem {
     }
 
     private Confirmation add(ConsoleRequest request) throws ConsoleException, IOException {
-        String domain = hostName(request.argument(0));
+        String domain = DomainArguments.hostName(request.argument(0));
         String key = request.argumentOrNull(1);
         String certificate = request.argumentOrNull(2);
         if (key != null && certificate == null) {
@@ -121,7 +118,7 @@ public final class DomainCommands implements Subsystem {
         }
         TlsIdentityArgumentLoader.LoadedIdentity found = key == null ? null : identities.find(request, 1, domain);
         HostedDomain.Identity identity = found == null ? null : found.packed();
-        checkNotCallBridgeAddress(domain);
+        DomainArguments.checkNotCallBridgeAddress(callBridges, settings, domain);
         boolean served = settings.domainNames().contains(domain);
         if (served && identity == null) {
             return Confirmation.of("the domain " + domain + " is already served; nothing was changed");
@@ -133,31 +130,8 @@ public final class DomainCommands implements Subsystem {
                 "the domain " + domain + (served ? " is already served; it now uses this certificate" : " is served"));
     }
 
-    private void checkNotCallBridgeAddress(String domain) throws ConsoleException {
-        checkNotCallBridgeAddress(callBridges, settings, domain);
-    }
-
-    /**
-     * Rejects a domain that is the address of a call bridge, because the server would then answer in place of the
-     * bridge.
-     */
-    public static void checkNotCallBridgeAddress(
-            CallBridges callBridges, ClusterWideSettingsStore settings, String domain) throws ConsoleException {
-        for (CallBridge bridge : callBridges.list()) {
-            for (HostedDomain served : settings.domains()) {
-                if (domain.equals(bridge.name() + "." + served.name())) {
-                    throw new ConsoleException(
-                            ErrorCategory.CONFLICT,
-                            domain + " is the address of the call bridge " + bridge.name()
-                                    + "; choose another domain, or run \"xmpp callbridge del " + bridge.name()
-                                    + "\" first");
-                }
-            }
-        }
-    }
-
     private Confirmation del(ConsoleRequest request) throws ConsoleException {
-        String domain = canonical(request.argument(0));
+        String domain = DomainArguments.canonical(request.argument(0));
         if (domain.equals(settings.domain())) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
@@ -187,23 +161,5 @@ public final class DomainCommands implements Subsystem {
         HostedDomain.Identity identity = domain.identity();
         NamedPem file = identity == null ? null : getter.of(identity);
         return file == null ? null : file.name();
-    }
-
-    /** Parses a domain name that is valid both in JIDs and in certificates. */
-    public static String hostName(String text) throws ConsoleException {
-        try {
-            return DomainName.of(text);
-        } catch (IllegalArgumentException invalid) {
-            throw new ConsoleException(
-                    "\"" + text + "\" is not a domain name such as example.com" + invalid.getMessage(), invalid);
-        }
-    }
-
-    public static String canonical(String text) throws ConsoleException {
-        Jid jid = Jid.parse(text);
-        if (jid instanceof DomainJid) {
-            return jid.domain();
-        }
-        throw new ConsoleException("\"" + text + "\" is not a domain name such as example.com");
     }
 }

@@ -7,11 +7,11 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
+import org.trestle.node.domains.DomainArguments;
 import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
@@ -43,10 +43,6 @@ public final class MucServiceCommands {
         this.settings = settings;
     }
 
-    public List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
-    }
-
     public static List<CommandDefinition<MucServiceCommands, ?>> definitions() {
         return List.of(
                 CommandDefinition.change(
@@ -72,7 +68,7 @@ public final class MucServiceCommands {
     }
 
     private Confirmation add(ConsoleRequest request) throws ConsoleException {
-        String domain = DomainCommands.canonical(request.argument(0));
+        String domain = DomainArguments.canonical(request.argument(0));
         if (settings.domainNames().contains(domain)) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
@@ -81,13 +77,13 @@ public final class MucServiceCommands {
         if (isMucService(domain)) {
             return Confirmation.of(domain + " is already a MUC service; nothing was changed");
         }
-        DomainCommands.checkNotCallBridgeAddress(callBridges, settings, domain);
+        DomainArguments.checkNotCallBridgeAddress(callBridges, settings, domain);
         Await.appliedEverywhere(cluster, MucServiceDomains.set(cluster.tables(), domain, true));
         return Confirmation.of(domain + " is now a MUC service");
     }
 
     private Confirmation del(ConsoleRequest request) throws ConsoleException {
-        String domain = DomainCommands.canonical(request.argument(0));
+        String domain = DomainArguments.canonical(request.argument(0));
         if (!isMucService(domain)) {
             return Confirmation.of(domain + " is not a MUC service; nothing was changed");
         }

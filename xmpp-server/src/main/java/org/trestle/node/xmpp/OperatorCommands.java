@@ -11,7 +11,6 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
@@ -47,10 +46,6 @@ public final class OperatorCommands {
         this.operators = operators;
         this.accounts = accounts;
         this.settings = settings;
-    }
-
-    public List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<OperatorCommands, ?>> definitions() {

@@ -13,13 +13,13 @@ import org.trestle.cluster.task.OptimisticUpdate.Plan;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.DataLossGuard;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.PageOptions;
 import org.trestle.node.console.ReadBarrier;
+import org.trestle.node.domains.DomainArguments;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration;
 import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration.Details;
@@ -103,10 +103,6 @@ public final class RoomAdminCommands {
         this.cluster = cluster;
     }
 
-    public List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
-    }
-
     public static List<CommandDefinition<RoomAdminCommands, ?>> definitions() {
         return List.of(
                 CommandDefinition.readOnly(
@@ -152,7 +148,7 @@ public final class RoomAdminCommands {
 
     private Page list(ConsoleRequest request) throws ConsoleException {
         String given = request.argumentOrNull(0);
-        String domain = given == null ? null : DomainCommands.canonical(given);
+        String domain = given == null ? null : DomainArguments.canonical(given);
         String creator = request.option("--creator");
         String search = PageOptions.search(request).toLowerCase(Locale.ROOT);
         Order order = PageOptions.choice(request, "--sort", Order.SIZE);

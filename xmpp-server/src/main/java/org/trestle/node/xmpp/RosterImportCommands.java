@@ -17,7 +17,6 @@ import org.trestle.auth.csv.TextDecoder;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
@@ -50,10 +49,6 @@ public final class RosterImportCommands {
     public RosterImportCommands(Cluster cluster, Accounts accounts) {
         this.cluster = cluster;
         this.accounts = accounts;
-    }
-
-    public List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<RosterImportCommands, ?>> definitions() {

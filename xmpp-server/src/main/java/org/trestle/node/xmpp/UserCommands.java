@@ -15,7 +15,6 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.DataLoss;
 import org.trestle.node.console.DataLossGuard;
@@ -42,10 +41,6 @@ public final class UserCommands {
         this.cluster = cluster;
         this.accounts = accounts;
         this.settings = settings;
-    }
-
-    public List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<UserCommands, ?>> definitions() {

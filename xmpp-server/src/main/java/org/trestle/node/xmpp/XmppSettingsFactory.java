@@ -5,7 +5,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.function.Function;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.PortTlsContextSupplier;
@@ -17,6 +19,7 @@ import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.shell.BuildInfo;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import org.trestle.xmpp.federation.FederationSettings;
 import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.server.XmppSettings;
@@ -38,6 +41,7 @@ public final class XmppSettingsFactory {
     private final ConnectionResourceBudgets buffers;
     private final PortTlsContextSupplier clients;
     private final PortTlsContextSupplier components;
+    private volatile Function<ListenAddresses, @Nullable FederationSettings> federation = listening -> null;
 
     /**
      * Creates the TLS contexts. The keys may be replaced later, because each handshake looks them up.
@@ -81,6 +85,11 @@ public final class XmppSettingsFactory {
         return clients.get();
     }
 
+    /** Lets the XMPP servers that start from now on federate, with settings that depend on their listen addresses. */
+    public void federateWith(Function<ListenAddresses, @Nullable FederationSettings> settings) {
+        federation = settings;
+    }
+
     public XmppSettings settings(ListenAddresses listening) {
         XmppConfig.Limits limits = config.limits();
         boolean loopbackOnly = listening.addresses().stream().allMatch(InetAddress::isLoopbackAddress);
@@ -104,7 +113,7 @@ public final class XmppSettingsFactory {
                 services,
                 logins,
                 BuildInfo.CURRENT.version(),
-                null);
+                federation.apply(listening));
     }
 
     private static List<InetSocketAddress> at(ListenAddresses listening, int port) {

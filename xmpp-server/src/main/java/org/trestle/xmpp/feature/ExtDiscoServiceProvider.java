@@ -60,6 +60,11 @@ public interface ExtDiscoServiceProvider {
         return FileTransferEndpoints.NONE;
     }
 
+    /** Returns a provider of the same services that also has these endpoints for file transfer. */
+    default ExtDiscoServiceProvider withFiles(FileTransferEndpoints files) {
+        return new ServicesWithFileTransfer(this, files);
+    }
+
     /** Calls {@code changed} when services appear, disappear or require different credentials. It must not block. */
     ListenerRegistration onChange(Runnable changed);
 

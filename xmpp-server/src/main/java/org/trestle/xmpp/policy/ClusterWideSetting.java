@@ -10,7 +10,8 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
 /**
- * A typed cluster-wide setting, stored as text in one replicated row. All such settings are declared here. Thread-safe.
+ * A typed cluster-wide setting, stored as text in one replicated row. The settings of the core are declared here,
+ * and a capability declares its own. Thread-safe.
  *
  * @param name the key of the row
  */
@@ -44,16 +45,10 @@ public record ClusterWideSetting<T>(String name, Function<String, @Nullable T> r
     public static final ClusterWideSetting<String> WELCOME = text("welcome");
 
     /** Whether in-band registration (XEP-0077) is enabled. It is disabled if the row is absent. */
-    public static final ClusterWideSetting<Boolean> REGISTRATION =
-            new ClusterWideSetting<>("registration", any -> true, open -> "on");
-
-    /** Whether push notifications (XEP-0357) contain the sender and the text. They do not if the row is absent. */
-    public static final ClusterWideSetting<Boolean> PUSH_CONTENT =
-            new ClusterWideSetting<>("push.content", any -> true, included -> "on");
+    public static final ClusterWideSetting<Boolean> REGISTRATION = flag("registration");
 
     /** Whether message archives (XEP-0313) are turned off. They are on if the row is absent. */
-    public static final ClusterWideSetting<Boolean> ARCHIVES_OFF =
-            new ClusterWideSetting<>("archives_off", any -> true, off -> "on");
+    public static final ClusterWideSetting<Boolean> ARCHIVES_OFF = flag("archives_off");
 
     /** Returns the setting with the contact addresses for a role (XEP-0157). They must not contain spaces. */
     public static ClusterWideSetting<List<String>> contact(String role) {
@@ -63,7 +58,12 @@ public record ClusterWideSetting<T>(String name, Function<String, @Nullable T> r
 
     /** Whether this domain allows anonymous logins (XEP-0175). They are disabled if the row is absent. */
     public static ClusterWideSetting<Boolean> anonymous(String domain) {
-        return new ClusterWideSetting<>("anonymous." + domain, any -> true, open -> "on");
+        return flag("anonymous." + domain);
+    }
+
+    /** Returns a setting that is on while its row exists. Set it to null to turn it off. */
+    public static ClusterWideSetting<Boolean> flag(String name) {
+        return new ClusterWideSetting<>(name, any -> true, on -> "on");
     }
 
     private static ClusterWideSetting<String> text(String name) {

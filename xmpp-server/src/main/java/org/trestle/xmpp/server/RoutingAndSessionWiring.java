@@ -17,6 +17,7 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.time.Timers;
+import org.trestle.node.subsystem.Capability;
 import org.trestle.store.Store;
 import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.component.Components;
@@ -77,6 +78,7 @@ final class RoutingAndSessionWiring {
      * @param domains the configured domains, in addition to those in the replicated state
      * @param services the external services (XEP-0215)
      * @param logins the listener for logins
+     * @param capabilities the capabilities whose features are installed after those of the core
      */
     record Dependencies(
             Cluster cluster,
@@ -90,9 +92,10 @@ final class RoutingAndSessionWiring {
             Timers timers,
             MeterRegistry registry,
             ExtDiscoServiceProvider services,
-            LoginListener logins) {
+            LoginListener logins,
+            List<Capability> capabilities) {
 
-        /** Creates dependencies without external services (XEP-0215) and without a login listener. */
+        /** Creates dependencies without external services (XEP-0215), a login listener or capabilities. */
         Dependencies(
                 Cluster cluster,
                 Store store,
@@ -116,7 +119,8 @@ final class RoutingAndSessionWiring {
                     timers,
                     registry,
                     ExtDiscoServiceProvider.NONE,
-                    LoginListener.NONE);
+                    LoginListener.NONE,
+                    List.of());
         }
     }
 
@@ -179,7 +183,12 @@ final class RoutingAndSessionWiring {
                 dependencies.registry());
         RouteHooks hooks = new RouteHooks();
         features = new FeatureDispatcher(
-                XmppFeatureCatalog.all(), services, hooks, new DeferredRouter(), connected, dependencies.product());
+                XmppFeatureCatalog.all(dependencies.capabilities()),
+                services,
+                hooks,
+                new DeferredRouter(),
+                connected,
+                dependencies.product());
         JidPriorityClassifier priorities = new JidPriorityClassifier(
                 dependencies.accounts(),
                 domains,

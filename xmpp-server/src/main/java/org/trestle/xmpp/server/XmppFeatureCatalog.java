@@ -1,34 +1,21 @@
 package org.trestle.xmpp.server;
 
+import java.util.ArrayList;
 import java.util.List;
+import org.trestle.node.subsystem.Capability;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.adhoc.AdHocFeature;
 import org.trestle.xmpp.feature.admin.AdminFeature;
 import org.trestle.xmpp.feature.bind.Bind2Feature;
 import org.trestle.xmpp.feature.blocking.BlockingFeature;
-import org.trestle.xmpp.feature.bytestreams.BytestreamsFeature;
-import org.trestle.xmpp.feature.calls.CallsFeature;
-import org.trestle.xmpp.feature.calls.quality.CallQualityFeature;
 import org.trestle.xmpp.feature.caps.CapsFeature;
 import org.trestle.xmpp.feature.carbons.CarbonsFeature;
 import org.trestle.xmpp.feature.contact.ContactFeature;
 import org.trestle.xmpp.feature.csi.CsiFeature;
-import org.trestle.xmpp.feature.devices.DevicesFeature;
 import org.trestle.xmpp.feature.disco.DiscoFeature;
 import org.trestle.xmpp.feature.extdisco.ExtDiscoFeature;
 import org.trestle.xmpp.feature.hostmeta.HostMetaFeature;
-import org.trestle.xmpp.feature.jitsi.JitsiFeature;
-import org.trestle.xmpp.feature.jitsi.JitsiService;
-import org.trestle.xmpp.feature.jitsi.avmoderation.AvModerationService;
-import org.trestle.xmpp.feature.jitsi.breakout.BreakoutService;
-import org.trestle.xmpp.feature.jitsi.endconference.EndConferenceService;
-import org.trestle.xmpp.feature.jitsi.filesharing.FileSharingService;
-import org.trestle.xmpp.feature.jitsi.lobby.LobbyService;
-import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadataService;
-import org.trestle.xmpp.feature.jitsi.permissions.PermissionsService;
-import org.trestle.xmpp.feature.jitsi.polls.PollService;
-import org.trestle.xmpp.feature.jitsi.speakerstats.SpeakerStatsService;
 import org.trestle.xmpp.feature.last.LastActivityFeature;
 import org.trestle.xmpp.feature.mam.AccountArchiveFeature;
 import org.trestle.xmpp.feature.muc.MucFeature;
@@ -40,25 +27,25 @@ import org.trestle.xmpp.feature.muc.vcard.VCardFeature;
 import org.trestle.xmpp.feature.offline.OfflineFeature;
 import org.trestle.xmpp.feature.ping.PingFeature;
 import org.trestle.xmpp.feature.pubsub.PubSubFeature;
-import org.trestle.xmpp.feature.push.PushFeature;
-import org.trestle.xmpp.feature.push.PushRegistrationStore;
 import org.trestle.xmpp.feature.register.RegisterFeature;
 import org.trestle.xmpp.feature.roster.RosterFeature;
 import org.trestle.xmpp.feature.stanzaid.StanzaIdFeature;
 import org.trestle.xmpp.feature.time.TimeFeature;
-import org.trestle.xmpp.feature.upload.UploadFeature;
 import org.trestle.xmpp.feature.version.VersionFeature;
 
-/**
- * The list of all features, one line each. The server still builds if a feature's line and package are removed. After a
- * change, regenerate the table of supported specifications as this class's test describes.
- */
+/** The features that every XMPP server has. A feature with commands, options or tables belongs to a {@link Capability}. */
 public final class XmppFeatureCatalog {
 
     private XmppFeatureCatalog() {}
 
-    /** Returns all features, in the order in which they are installed. */
-    public static List<Feature> all() {
+    /** Returns the features of the core and then those of the capabilities, in the order in which they are installed. */
+    public static List<Feature> all(List<Capability> capabilities) {
+        List<Feature> all = new ArrayList<>(core());
+        capabilities.forEach(capability -> capability.addFeatures(all));
+        return all;
+    }
+
+    private static List<Feature> core() {
         MucFeature rooms = new MucFeature();
         return List.of(
                 new PingFeature(), //
@@ -70,7 +57,6 @@ public final class XmppFeatureCatalog {
                 new AccountArchiveFeature(),
                 new CsiFeature(),
                 new Bind2Feature(),
-                new PushFeature(),
                 new DiscoFeature(),
                 new PubSubFeature(),
                 new ExtDiscoFeature(),
@@ -81,43 +67,18 @@ public final class XmppFeatureCatalog {
                 new ContactFeature(),
                 new AdHocFeature(),
                 new AdminFeature(),
-                new DevicesFeature(PushRegistrationStore::devices),
                 new RegisterFeature(),
                 new HostMetaFeature(),
-                new CallsFeature(),
-                new CallQualityFeature(),
                 rooms,
                 new SelfPingFeature(rooms),
                 new InvitationFeature(rooms),
                 new VCardFeature(rooms),
                 new ArchiveFeature(rooms),
-                new ModerationFeature(rooms),
-                new JitsiFeature(rooms, jitsi()),
-                new UploadFeature(),
-                new BytestreamsFeature());
-    }
-
-    /**
-     * Returns the services that accompany Jitsi Meet rooms. The order matters, because the rules that the services
-     * impose on a meeting are applied in this order.
-     */
-    private static List<JitsiService> jitsi() {
-        RoomMetadataService metadata = new RoomMetadataService();
-        BreakoutService breakout = new BreakoutService();
-        return List.of(
-                metadata,
-                new LobbyService(metadata, breakout),
-                new AvModerationService(metadata),
-                new EndConferenceService(),
-                new PermissionsService(),
-                new FileSharingService(),
-                new PollService(),
-                new SpeakerStatsService(),
-                breakout);
+                new ModerationFeature(rooms));
     }
 
     /** Returns the specifications that are implemented without a feature, mostly in the stream layer. */
-    static List<ImplementedSpecification> ofStreams() {
+    public static List<ImplementedSpecification> ofStreams() {
         return List.of(
                 new ImplementedSpecification(
                         "RFC 6120", "XMPP: Core", "2011-03", ImplementedSpecification.State.PARTIAL, "0.1"),

@@ -27,6 +27,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.node.subsystem.Capability;
 import org.trestle.store.Store;
 import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -115,6 +116,7 @@ public final class XmppServer {
      */
     public static CompletionStage<XmppServer> open(
             XmppSettings settings,
+            List<Capability> capabilities,
             Cluster cluster,
             Store store,
             SaslMechanisms mechanisms,
@@ -136,7 +138,8 @@ public final class XmppServer {
                         timers,
                         registry,
                         settings.services(),
-                        settings.logins()),
+                        settings.logins(),
+                        capabilities),
                 settings,
                 loops);
         CompletableFuture<XmppServer> opened = new CompletableFuture<>();

@@ -27,13 +27,15 @@ import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.node.console.DataLoss;
 import org.trestle.node.shell.UnusableFileException;
+import org.trestle.node.subsystem.BackupSection;
+import org.trestle.xmpp.server.TestCapabilities;
 
 /** The sections that follow the tables in a backup. */
 final class BackupSectionsTest {
     private static final BackupCipher CIPHER = BackupCipher.of("correct horse battery", new SecureRandom());
     private static final BackupManifest CONTENTS = new BackupManifest(Instant.EPOCH, "0.1.0", 1, "", true, List.of());
 
-    private final LocalTables tables = new LocalTables();
+    private final LocalTables tables = new LocalTables(TestCapabilities.TABLES);
 
     /** Three entries of two items each, which together span several encrypted blocks. */
     private record ThreeEntries(String name) implements BackupSection {

@@ -25,6 +25,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.server.TestCapabilities;
 
 final class BackupTest {
     private static final String PASSPHRASE = "correct horse battery";
@@ -45,7 +46,7 @@ final class BackupTest {
                             "node1", "10.0.0.1:5290", "10.0.0.1:5222", Map.of("node.state", utf8("enabled=true"))),
                     new BackupManifest.Member("node2", "[fe80::1]:5290", "[fe80::1]:5222", null)));
 
-    private final LocalTables tables = new LocalTables();
+    private final LocalTables tables = new LocalTables(TestCapabilities.TABLES);
 
     private static byte[] utf8(String text) {
         return text.getBytes(StandardCharsets.UTF_8);

@@ -11,6 +11,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.subsystem.BackupSection;
 
 /** A backup in memory, for tests of other packages. */
 public final class TestBackup {

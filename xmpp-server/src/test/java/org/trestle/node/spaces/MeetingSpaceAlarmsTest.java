@@ -7,7 +7,6 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.xmpp.feature.calls.SpaceFixture;
 
 final class MeetingSpaceAlarmsTest {
@@ -22,7 +21,7 @@ final class MeetingSpaceAlarmsTest {
         cluster.add(Map.of());
         assertEquals(List.of(), alarms.now());
         cluster.now = cluster.now.plus(MeetingSpaceAlarms.GRACE);
-        assertEquals(Alarm.SPACES_UNAVAILABLE, alarms.now().get(0).type());
+        assertEquals(MeetingSpaceAlarms.SPACES_UNAVAILABLE, alarms.now().get(0).type());
 
         cluster.connectHost("cb1");
         assertEquals(List.of(), alarms.now());

@@ -34,10 +34,11 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.ShiftedTimers;
+import org.trestle.xmpp.server.TestCapabilities;
 
 /** Members of one cluster in this process, with shared tables, direct RPCs and a clock that the test advances. */
 public final class InMemoryMembers implements Timers {
-    final LocalTables tables = new LocalTables();
+    final LocalTables tables = new LocalTables(TestCapabilities.TABLES);
 
     private final List<Member> members = new CopyOnWriteArrayList<>();
     private final Set<Runnable> scheduled = ConcurrentHashMap.newKeySet();

@@ -22,8 +22,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.net.http.HttpLimits;
-import org.trestle.node.backup.BackupSection;
-import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.subsystem.BackupSection;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.node.upload.catalog.UploadStore;
 import org.trestle.store.blob.S3Location;
@@ -136,14 +135,14 @@ final class UploadBackupTest {
         }
 
         assertListsOnly(lost, save(false));
-        assertTrue(old.node(0).alarms().contains(Alarm.UPLOADS_LOST));
+        assertTrue(old.node(0).alarms().contains(UploadDiagnostics.UPLOADS_LOST));
         restoreTables();
         assertListsOnly(lost, restore(0));
         assertFilesAreServed();
 
         UploadStore store = old.node(0).service.store;
         store.delete(store.all().filter(upload -> upload.path().equals(lost)).toList());
-        assertFalse(old.node(0).alarms().contains(Alarm.UPLOADS_LOST));
+        assertFalse(old.node(0).alarms().contains(UploadDiagnostics.UPLOADS_LOST));
     }
 
     @Test
@@ -190,6 +189,6 @@ final class UploadBackupTest {
 
         old.bucketDown = true;
         assertListsOnly(path, save(true));
-        assertFalse(old.node(0).alarms().contains(Alarm.UPLOADS_LOST), "the bucket may still have it");
+        assertFalse(old.node(0).alarms().contains(UploadDiagnostics.UPLOADS_LOST), "the bucket may still have it");
     }
 }

@@ -23,7 +23,7 @@ import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.net.http.HttpLimits;
-import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.alarm.Alarm;
 import org.trestle.node.web.TestHttpServer;
 import org.trestle.store.blob.BlobStore;
 import org.trestle.store.blob.DiskBlobStore;

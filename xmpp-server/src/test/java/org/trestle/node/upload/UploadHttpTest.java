@@ -30,7 +30,6 @@ import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.net.http.HttpLimits;
-import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.upload.catalog.SlotIssuer;
 import org.trestle.node.upload.catalog.UploadPolicy;
 import org.trestle.node.web.TestHttpServer;
@@ -337,7 +336,7 @@ final class UploadHttpTest {
         node.freeBytes = 5;
         FileTransferEndpoints.Slot slot = node.slot(ALICE, "b", 10, null);
         assertEquals(507, node.put(slot, content(10)));
-        cluster.await("the alarm is raised", () -> node.alarms().equals(List.of(Alarm.UPLOAD_DISK_FULL)));
+        cluster.await("the alarm is raised", () -> node.alarms().equals(List.of(UploadDiagnostics.UPLOAD_DISK_FULL)));
         assertEquals(200, node.get(path).statusCode());
         node.freeBytes = Long.MAX_VALUE;
         cluster.await("the alarm clears", () -> node.alarms().isEmpty());

@@ -33,7 +33,6 @@ import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.node.console.ConsoleRequest;
-import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.store.MemberRemovalGuard;
 import org.trestle.node.upload.catalog.UploadPolicy;
@@ -244,7 +243,8 @@ final class UploadReplicationTest {
         }
         cluster.nodes.forEach(node -> node.member.level = Cluster.LEVEL_STORE_AND_QUOTAS);
         assertEquals(503, cluster.node(0).get(path).statusCode());
-        cluster.await("the alarm is raised", () -> cluster.node(0).alarms().contains(Alarm.UPLOADS_AT_RISK));
+        cluster.await(
+                "the alarm is raised", () -> cluster.node(0).alarms().contains(UploadDiagnostics.UPLOADS_AT_RISK));
     }
 
     @Test
@@ -287,7 +287,7 @@ final class UploadReplicationTest {
         assertEquals(2, cluster.holders().size());
         assertEquals(503, cluster.node(0).get(before).statusCode());
         assertServedEverywhere(during);
-        cluster.await("the alarm is raised", () -> cluster.node(2).alarms().contains(Alarm.S3_UNAVAILABLE));
+        cluster.await("the alarm is raised", () -> cluster.node(2).alarms().contains(UploadDiagnostics.S3_UNAVAILABLE));
 
         cluster.bucketDown = false;
         cluster.await(

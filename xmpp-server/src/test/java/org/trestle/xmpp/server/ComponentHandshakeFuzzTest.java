@@ -53,6 +53,7 @@ final class ComponentHandshakeFuzzTest {
                 "1.2.3");
         server = XmppServer.open(
                         settings,
+                        TestCapabilities.ALL,
                         node,
                         node.store,
                         new NoMechanisms(),

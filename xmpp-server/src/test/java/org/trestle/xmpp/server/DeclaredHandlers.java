@@ -1,14 +1,15 @@
 package org.trestle.xmpp.server;
 
 import java.util.List;
+import org.trestle.node.subsystem.Capability;
 import org.trestle.xmpp.feature.DeclaredHandler;
 
 /** Gives the reference pages the stanza handlers that the features register. */
 public final class DeclaredHandlers {
     private DeclaredHandlers() {}
 
-    public static List<DeclaredHandler> ofAllFeatures() throws Exception {
-        try (FederatedNetwork network = new FederatedNetwork()) {
+    public static List<DeclaredHandler> of(List<Capability> capabilities) throws Exception {
+        try (FederatedNetwork network = new FederatedNetwork(capabilities)) {
             return network.site(TestCluster.DOMAIN, 1)
                     .cluster
                     .node(0)

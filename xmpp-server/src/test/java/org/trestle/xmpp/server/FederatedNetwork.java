@@ -35,6 +35,7 @@ import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.TestCa;
 import org.trestle.node.pki.TestCa.CertificateSpec;
+import org.trestle.node.subsystem.Capability;
 import org.trestle.turn.policy.IpNetwork;
 import org.trestle.xmpp.federation.Federation;
 import org.trestle.xmpp.federation.FederationSettings;
@@ -75,7 +76,15 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
     private final EventLoopGroup loops = NettyTransportSelector.group(2, "federation-test");
     private final Map<String, Site> sites = new ConcurrentHashMap<>();
 
-    FederatedNetwork() throws Exception {}
+    private final List<Capability> capabilities;
+
+    FederatedNetwork() throws Exception {
+        this(TestCapabilities.ALL);
+    }
+
+    FederatedNetwork(List<Capability> capabilities) throws Exception {
+        this.capabilities = capabilities;
+    }
 
     static <T> T await(CompletionStage<T> stage) throws Exception {
         return stage.toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
@@ -162,7 +171,7 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
 
         private Site(String domain, int nodes, ServerIdentity identity) throws Exception {
             this.domain = domain;
-            this.cluster = new TestCluster(nodes);
+            this.cluster = new TestCluster(nodes, SessionLimits.DEFAULT, capabilities);
             cluster.serverLoops.add(loops);
             cluster.withReplication();
             this.settings = new FederationStore(cluster.node(nodes - 1).tables);
@@ -202,6 +211,7 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
                             ProxyProtocol.none()));
             return await(XmppServer.open(
                     xmpp,
+                    capabilities,
                     node,
                     node.store,
                     new RealServers.AcceptAllMechanisms(),

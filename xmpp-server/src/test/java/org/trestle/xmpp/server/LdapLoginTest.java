@@ -20,8 +20,9 @@ import org.trestle.auth.ldap.LdapClient;
 import org.trestle.auth.ldap.LdapLoginStep;
 import org.trestle.auth.ldap.LdapSession;
 import org.trestle.cluster.api.Change;
+import org.trestle.node.alarm.Alarm;
 import org.trestle.node.console.HealthCheckCategory;
-import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.ldap.LdapService;
 import org.trestle.node.ldap.TestLdapServer;
 
 /** Tests logins against an LDAP directory, and the command that explains them. */
@@ -161,7 +162,7 @@ final class LdapLoginTest extends LdapFixture {
         assertContains(sync(""), "FAILURE", "unavailable");
         assertContains(command("secret", "test alice@trestle.test"), "fails at the step service-bind");
         assertEquals(
-                List.of(Alarm.LDAP_UNAVAILABLE),
+                List.of(LdapService.LDAP_UNAVAILABLE),
                 service().now().stream().map(Alarm::type).toList());
         assertEquals(
                 Set.of(HealthCheckCategory.LOGINS),

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.accounts.AccountImportExport;
-import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.ldap.LdapService;
 import org.trestle.node.ldap.TestLdapServer;
 
 /** Tests how changes in an LDAP directory reach accounts, sessions, rosters and vCards. */
@@ -93,7 +94,7 @@ final class LdapSyncTest extends LdapFixture {
         assertEquals("account-disabled", logIn("alice", "secret"));
         assertContains(sync(""), "FAILURE", "6 users have new IDs", "--keep-data");
         assertEquals(
-                List.of(Alarm.LDAP_SYNC_INCOMPLETE),
+                List.of(LdapService.LDAP_SYNC_INCOMPLETE),
                 service().now().stream().map(Alarm::type).toList());
         for (String name : SIX.subList(1, 6)) {
             ldap.delete(name);

@@ -33,7 +33,7 @@ final class PushNotificationsTest extends PushFixture {
 
     @Test
     void anOperatorCanIncludeTheSenderAndTheText() throws Exception {
-        ClusterWideSetting.PUSH_CONTENT
+        ClusterWideSetting.flag("push.content")
                 .set(cluster.node(0).tables, true)
                 .toCompletableFuture()
                 .get();

@@ -107,6 +107,7 @@ abstract class RealServers {
                 "1.2.3");
         return XmppServer.open(
                         settings,
+                        TestCapabilities.ALL,
                         node,
                         node.store,
                         mechanisms(),

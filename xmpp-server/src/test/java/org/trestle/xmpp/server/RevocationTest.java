@@ -35,7 +35,7 @@ import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.xmpp.feature.devices.AccountDevices;
 import org.trestle.xmpp.feature.devices.Device;
-import org.trestle.xmpp.feature.push.PushRegistrationStore;
+import org.trestle.xmpp.feature.push.PushCapability;
 import org.trestle.xmpp.jid.BareJid;
 
 /** Revokes a login in every way, and checks everything that was derived from it, on two complete servers. */
@@ -222,11 +222,11 @@ final class RevocationTest extends RealServers {
 
     private List<Device> devices() throws Exception {
         cluster.settleAll();
-        return new AccountDevices(cluster.node(0), accounts, PushRegistrationStore::devices).list(BareJid.of(ALICE));
+        return new AccountDevices(cluster.node(0), accounts, PushCapability::devices).list(BareJid.of(ALICE));
     }
 
     private Set<String> pushDevices() {
-        return PushRegistrationStore.devices(cluster.node(1), BareJid.of(ALICE)).keySet();
+        return PushCapability.devices(cluster.node(1), BareJid.of(ALICE)).keySet();
     }
 
     private Wire password(int server, String device, String inline) throws IOException {

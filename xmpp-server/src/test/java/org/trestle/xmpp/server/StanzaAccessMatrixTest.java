@@ -35,6 +35,7 @@ import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.PrincipalClass;
 import org.trestle.cluster.budget.RequestCostLimiter;
+import org.trestle.node.Capabilities;
 import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
 import org.trestle.xmpp.feature.DeclaredHandler;
 import org.trestle.xmpp.feature.DiscoInfo;
@@ -69,7 +70,7 @@ final class StanzaAccessMatrixTest {
 
     @BeforeAll
     void connect() throws Exception {
-        network = new FederatedNetwork();
+        network = new FederatedNetwork(Capabilities.declarations());
         site = network.site(DOMAIN, 1);
         accounts = site.cluster.node(0).accounts;
         handlers = site.cluster.node(0).core.features().declaredHandlers();

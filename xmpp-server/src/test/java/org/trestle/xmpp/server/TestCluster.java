@@ -56,6 +56,7 @@ import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.StandbySelector;
 import org.trestle.cluster.state.StateMachineSessionDirectory;
 import org.trestle.cluster.state.StateMachineTables;
+import org.trestle.node.subsystem.Capability;
 import org.trestle.store.replica.CommittedStoreWriteDispatcher;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -79,6 +80,7 @@ final class TestCluster implements AutoCloseable {
     private final EventLoopGroup busLoops = new MultiThreadIoEventLoopGroup(2, LocalIoHandler.newFactory());
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 100);
     private final AtomicLong frames = new AtomicLong();
+    private final List<Capability> capabilities;
     private final SharedLog log = new SharedLog();
     final ManualTimers timers = new ManualTimers();
 
@@ -93,6 +95,11 @@ final class TestCluster implements AutoCloseable {
     }
 
     TestCluster(int size, SessionLimits limits) throws Exception {
+        this(size, limits, TestCapabilities.ALL);
+    }
+
+    TestCluster(int size, SessionLimits limits, List<Capability> capabilities) throws Exception {
+        this.capabilities = capabilities;
         for (int i = 0; i < size; i++) {
             nodes.add(new Node(i, limits));
         }
@@ -255,7 +262,9 @@ final class TestCluster implements AutoCloseable {
             end = log.end(id);
             state = log.join(id, records);
             ApplyBarrier others = log::everywhere;
-            tables = new StateMachineTables(state, () -> end, others).declaredOnly();
+            tables = new StateMachineTables(state, () -> end, others)
+                    .withCatalog(Capability.catalogOf(capabilities))
+                    .declaredOnly();
             directory = new StateMachineSessionDirectory(state, () -> end, () -> id, others);
             standbys = new StandbySelector(state, tables, () -> id);
             NodeAddress address = new NodeAddress("127.0.0." + (index + 1), 5290);
@@ -287,7 +296,8 @@ final class TestCluster implements AutoCloseable {
 
                         @Override
                         public void admitted(InetSocketAddress peer, String who, boolean secured) {}
-                    }));
+                    },
+                    capabilities));
         }
 
         Peer client(String account, @Nullable String resource) throws Exception {

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
+import org.trestle.node.Capabilities;
 import org.trestle.testing.Repository;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.ImplementedSpecification;
@@ -59,7 +60,7 @@ final class XmppFeatureCatalogTest {
     private static List<ImplementedSpecification> implemented() {
         return Stream.concat(
                         XmppFeatureCatalog.ofStreams().stream(),
-                        XmppFeatureCatalog.all().stream()
+                        XmppFeatureCatalog.all(Capabilities.declarations()).stream()
                                 .map(Feature::implemented)
                                 .flatMap(List::stream))
                 .toList();

@@ -4,11 +4,13 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.trestle.cluster.api.Tables;
-import org.trestle.node.diagnostics.alarms.Alarm;
-import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 
 /** Raises an alarm while backups are scheduled and the latest complete one is too old. */
 public final class BackupAgeAlarm implements AlarmTracker.Source {
+    public static final String BACKUP_TOO_OLD = "backupTooOld";
+
     private final BackupScheduleStore store;
     private final InstantSource clock;
 
@@ -27,7 +29,7 @@ public final class BackupAgeAlarm implements AlarmTracker.Source {
             return List.of();
         }
         return List.of(new Alarm(
-                Alarm.BACKUP_TOO_OLD,
+                BACKUP_TOO_OLD,
                 "",
                 "error",
                 "no complete backup has been taken since " + state.goodTime().truncatedTo(ChronoUnit.SECONDS)

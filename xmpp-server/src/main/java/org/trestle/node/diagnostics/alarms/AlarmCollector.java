@@ -11,8 +11,10 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
+import org.trestle.node.alarm.AlarmTracker.ActiveAlarm;
 import org.trestle.node.console.Await;
-import org.trestle.node.diagnostics.alarms.AlarmTracker.ActiveAlarm;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.shell.ConsoleException;
 

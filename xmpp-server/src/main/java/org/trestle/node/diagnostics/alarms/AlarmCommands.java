@@ -1,7 +1,10 @@
 package org.trestle.node.diagnostics.alarms;
 
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.trestle.node.alarm.Alarm;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.DiagnosticFinding;
@@ -41,7 +44,6 @@ public final class AlarmCommands implements Subsystem {
      * checks for the same conditions, and those checks also determine the impact.
      */
     private static final Set<String> COVERED_BY_DOCTOR = Set.of(
-            Alarm.SPACES_UNAVAILABLE,
             Alarm.CERTIFICATE_REFUSED,
             Alarm.DISK_FULL,
             Alarm.STORE_FAILED,
@@ -53,8 +55,11 @@ public final class AlarmCommands implements Subsystem {
             Alarm.RELAY_STOPPED);
 
     private final AlarmCollector alarms;
+    private final Set<String> omitted = new HashSet<>(COVERED_BY_DOCTOR);
 
-    public AlarmCommands(AlarmCollector alarms) {
+    /** @param checkedByDoctor the types that the capabilities add to {@link #COVERED_BY_DOCTOR} */
+    public AlarmCommands(AlarmCollector alarms, Collection<String> checkedByDoctor) {
+        omitted.addAll(checkedByDoctor);
         this.alarms = alarms;
     }
 
@@ -88,7 +93,7 @@ public final class AlarmCommands implements Subsystem {
     public List<DiagnosticFinding> findings() throws ConsoleException {
         return alarms.now().stream()
                 .filter(seen -> !seen.node().isEmpty()
-                        || !COVERED_BY_DOCTOR.contains(seen.active().alarm().type()))
+                        || !omitted.contains(seen.active().alarm().type()))
                 .map(AlarmCommands::finding)
                 .toList();
     }

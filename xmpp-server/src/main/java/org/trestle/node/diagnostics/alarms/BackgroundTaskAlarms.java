@@ -3,6 +3,8 @@ package org.trestle.node.diagnostics.alarms;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 
 /** Raises an alarm for each background task whose {@link BackgroundTaskHealth} reports that it is failing. */
 public final class BackgroundTaskAlarms implements AlarmTracker.Source {

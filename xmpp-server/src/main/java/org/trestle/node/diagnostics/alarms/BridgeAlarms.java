@@ -10,6 +10,8 @@ import java.util.function.Supplier;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.node.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.node.sessions.LoginRefusalCause;
 import org.trestle.turn.journal.RejectedRequestSummary;

@@ -2,6 +2,8 @@ package org.trestle.node.diagnostics.alarms;
 
 import java.util.List;
 import java.util.function.Supplier;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.node.pki.CertificateProblem;
 
 /** Raises alarms for certificates that expire soon, that clients will reject, or that could not be renewed. */

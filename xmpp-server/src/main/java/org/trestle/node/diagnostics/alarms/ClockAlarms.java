@@ -3,6 +3,8 @@ package org.trestle.node.diagnostics.alarms;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.node.diagnostics.doctor.ClockCheck;
 
 /**

@@ -9,6 +9,8 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 
 /** Raises alarms for unreachable members, stalled disks, duplicate members and the loss of quorum. */
 public final class ClusterAlarms implements AlarmTracker.Source {

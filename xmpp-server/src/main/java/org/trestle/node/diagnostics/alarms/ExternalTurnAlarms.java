@@ -10,6 +10,8 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.time.Timers;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.node.turn.external.ExternalTurnServer;
 import org.trestle.node.turn.external.ExternalTurnServerStatus.Status;
 import org.trestle.node.turn.external.ExternalTurnServerStore;

@@ -5,6 +5,8 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.diagnostics.doctor.HostResources;
 

@@ -12,6 +12,8 @@ import java.util.function.LongSupplier;
 import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 
 /**
  * Raises an alarm for each node-wide resource limit ({@link ResourceBudget}) that is nearly exhausted or has recently caused a

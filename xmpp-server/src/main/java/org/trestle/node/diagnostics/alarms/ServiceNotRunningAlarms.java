@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 
 /** Raises an alarm if XMPP is disabled on this node, or if its TURN relay is enabled but not running. */
 public final class ServiceNotRunningAlarms implements AlarmTracker.Source {

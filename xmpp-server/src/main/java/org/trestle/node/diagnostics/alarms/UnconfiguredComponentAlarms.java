@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.trestle.node.alarm.Alarm;
 import org.trestle.node.sessions.LoginRefusalCause;
 import org.trestle.turn.journal.RejectedRequestSummary;
 

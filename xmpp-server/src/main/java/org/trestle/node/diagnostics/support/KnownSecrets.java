@@ -3,10 +3,7 @@ package org.trestle.node.diagnostics.support;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.auth.ldap.LdapSettingsStore;
-import org.trestle.node.diagnostics.alarms.notify.NotificationConfig;
 import org.trestle.node.turn.ReplicatedTurnCredentialStore;
 import org.trestle.node.turn.TurnConfig;
 import org.trestle.node.turn.external.ExternalTurnServer;
@@ -18,22 +15,20 @@ import org.trestle.turn.credentials.TurnRestSharedSecret;
  * Supplies all secrets that are stored in plaintext because they must be displayed or used in computations. User
  * passwords are stored only as derived keys.
  *
- * @param storage supplies the credentials of external storage
+ * @param capabilities supplies the secrets that the capabilities have registered
  */
 public record KnownSecrets(
         CallBridges callBridges,
-        LdapSettingsStore ldap,
+
         ReplicatedTurnCredentialStore turn,
         ExternalTurnServerStore others,
         TurnConfig config,
-        NotificationConfig.@Nullable Webhook webhook,
-        Supplier<List<String>> storage)
+        Supplier<List<String>> capabilities)
         implements Supplier<List<String>> {
 
     @Override
     public List<String> get() {
-        List<String> secrets = new ArrayList<>(storage.get());
-        secrets.addAll(ldap.secrets());
+        List<String> secrets = new ArrayList<>(capabilities.get());
         callBridges.list().forEach(bridge -> secrets.add(bridge.secret().reveal()));
         turn.credentials().users().values().stream().map(StaticUser::password).forEach(secrets::add);
         turn.credentials().keys().stream().map(TurnRestSharedSecret::secret).forEach(secrets::add);
@@ -45,9 +40,6 @@ public record KnownSecrets(
                     secrets.add(value);
                 }
             });
-        }
-        if (webhook != null) {
-            secrets.add(webhook.url().toString()); // The webhook's URL is a secret, because it grants access by itself.
         }
         return secrets;
     }

@@ -4,13 +4,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
-import org.trestle.node.diagnostics.alarms.Alarm;
-import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.node.edge.link.LinkFailure;
 import org.trestle.node.edge.link.LinkState;
 
 /** Raises alarms for edges that this node cannot reach, and for edges that are draining. */
 public final class EdgeAlarms implements AlarmTracker.Source {
+    public static final String EDGE_UNREACHABLE = "edgeUnreachable";
+    public static final String EDGE_DRAINING = "edgeDraining";
+
     /** How long a tunnel may be down before the alarm is raised. A restart of the edge takes less time. */
     private static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
 
@@ -30,14 +33,14 @@ public final class EdgeAlarms implements AlarmTracker.Source {
             LinkFailure failure = link.failure();
             if (link.edge().draining()) {
                 alarms.add(new Alarm(
-                        Alarm.EDGE_DRAINING,
+                        EDGE_DRAINING,
                         name,
                         "error",
                         "the edge " + name + " is draining and refuses new clients",
                         "run \"edge undrain " + name + "\" when its maintenance is over"));
             } else if (!link.up() && failure != null && link.age().compareTo(GRACE_PERIOD) >= 0) {
                 alarms.add(new Alarm(
-                        Alarm.EDGE_UNREACHABLE,
+                        EDGE_UNREACHABLE,
                         name,
                         failure.kind() == LinkFailure.Kind.WRONG_KEY || failure.kind() == LinkFailure.Kind.REJECTED
                                 ? "authenticationFailure"

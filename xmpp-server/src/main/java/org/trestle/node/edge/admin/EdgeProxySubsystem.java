@@ -17,10 +17,6 @@ public final class EdgeProxySubsystem implements Subsystem {
         this.parts = parts;
     }
 
-    public boolean hasEdges() {
-        return !parts.store().edges().isEmpty();
-    }
-
     @Override
     public String name() {
         return "edges";

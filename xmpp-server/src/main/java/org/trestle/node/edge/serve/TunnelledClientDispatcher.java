@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.trestle.edge.protocol.PublicPort;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ConnectionPeer;
@@ -30,16 +31,16 @@ public final class TunnelledClientDispatcher implements TunnelledClients, AutoCl
      * @param https the HTTP server that has only public routes
      * @param http the HTTP server for redirects and HTTP-01 challenges
      * @param acme the service for TLS-ALPN-01 challenges
-     * @param socks the SOCKS5 proxy for file transfers
-     * @param servers the service for other XMPP servers
+     * @param others further protocols on the HTTPS port, such as the SOCKS5 proxy
+     * @param servers the protocols for other XMPP servers
      */
     public record Services(
             SharedPortProtocol xmpp,
             SharedPortProtocol https,
             SharedPortProtocol http,
             SharedPortProtocol acme,
-            SharedPortProtocol socks,
-            SharedPortProtocol servers) {}
+            List<SharedPortProtocol> others,
+            List<SharedPortProtocol> servers) {}
 
     /** @param accepting whether this node accepts new clients */
     public TunnelledClientDispatcher(
@@ -50,13 +51,16 @@ public final class TunnelledClientDispatcher implements TunnelledClients, AutoCl
         this.accepting = accepting;
         Map.of(
                         PublicPort.HTTPS,
-                        List.of(services.https(), services.xmpp(), services.acme(), services.socks()),
+                        Stream.concat(
+                                        Stream.of(services.https(), services.xmpp(), services.acme()),
+                                        services.others().stream())
+                                .toList(),
                         PublicPort.CLIENT,
                         List.of(services.xmpp()),
                         PublicPort.HTTP,
                         List.of(services.http()),
                         PublicPort.SERVER,
-                        List.of(services.servers()))
+                        services.servers())
                 .forEach((port, served) -> ports.put(
                         port,
                         SharedPort.withoutSocket(new SharedPort.Settings(

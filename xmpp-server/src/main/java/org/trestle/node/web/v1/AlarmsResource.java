@@ -1,10 +1,10 @@
 package org.trestle.node.web.v1;
 
 import org.trestle.net.http.HttpRouteResponse;
-import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker.ActiveAlarm;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
 import org.trestle.node.diagnostics.alarms.AlarmCollector.ReportedAlarm;
-import org.trestle.node.diagnostics.alarms.AlarmTracker.ActiveAlarm;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.xmpp.xml.Element;

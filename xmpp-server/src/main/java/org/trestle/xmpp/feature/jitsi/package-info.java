@@ -6,7 +6,7 @@
  *
  * <ol>
  * <li>Create a package {@code feature.jitsi.<name>} with a class that implements
- *     {@link org.trestle.xmpp.feature.jitsi.JitsiService}, and add a line to {@code XmppFeatureCatalog.jitsi()}. The class
+ *     {@link org.trestle.xmpp.feature.jitsi.JitsiService}, and add a line to {@code JitsiCapability.services()}. The class
  *     provides its label ({@code polls}) and the identity type by which clients discover it on {@code D}. The server
  *     then serves {@code polls.D}, also for installations that earlier releases created.
  * <li>Handle requests. Each comes with its meeting and its sender; senders outside a meeting have already been refused.

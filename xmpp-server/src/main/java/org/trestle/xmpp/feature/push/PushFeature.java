@@ -18,7 +18,7 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.xml.Element;
 
 /** Implements the server's side of XEP-0357. A notification contains neither the sender nor the text unless an operator enables that. */
-public final class PushFeature implements Feature {
+final class PushFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:push:0";
 
     @Override

@@ -18,6 +18,9 @@ import org.trestle.xmpp.xml.Namespaces;
 
 /** Publishes notifications to push services (XEP-0357 7), and removes a registration that its service keeps rejecting. Thread-safe. */
 final class PushPublisher {
+    /** Whether notifications contain the sender and the text. They do not if the row is absent. */
+    static final ClusterWideSetting<Boolean> CONTENT = ClusterWideSetting.flag("push.content");
+
     static final String ID_PREFIX = "push";
     static final String PUBSUB = "http://jabber.org/protocol/pubsub";
 
@@ -91,8 +94,7 @@ final class PushPublisher {
     }
 
     private Element content(PushRegistration registration, PushEvent event) {
-        boolean withContent =
-                ClusterWideSetting.PUSH_CONTENT.get(context.services().cluster().tables()) != null;
+        boolean withContent = CONTENT.get(context.services().cluster().tables()) != null;
         String body = withContent && event.body() != null ? event.body() : PLACEHOLDER;
         List<Field> fields = new ArrayList<>();
         fields.add(Field.result("message-count", List.of("1")));

@@ -28,14 +28,14 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.DeviceNames;
 
 /** Stores the push registrations of each account in one replicated row, oldest first. Thread-safe. */
-public final class PushRegistrationStore {
+final class PushRegistrationStore {
     /**
      * The maximum number of push registrations per account. A further one replaces the oldest, because an uninstalled
      * app does not remove its registration.
      */
     static final int MAX_PER_ACCOUNT = 10;
 
-    private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "push";
+    static final String TABLE = Accounts.DATA_TABLE_PREFIX + "push";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private final Tables tables;
@@ -49,7 +49,7 @@ public final class PushRegistrationStore {
     }
 
     /** Returns the devices of an account that get notifications, each with the resource that it last used. */
-    public static Map<String, String> devices(Cluster cluster, BareJid account) {
+    static Map<String, String> devices(Cluster cluster, BareJid account) {
         Map<String, String> devices = new HashMap<>();
         new PushRegistrationStore(cluster.tables())
                 .of(account)

@@ -18,6 +18,8 @@ import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.time.Timers;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.pki.CertificateProblem;
 import org.trestle.node.sessions.BridgeLoginRecoveryTracker;

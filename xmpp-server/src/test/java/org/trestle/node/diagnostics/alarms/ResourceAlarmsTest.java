@@ -18,6 +18,7 @@ import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.cluster.time.SystemTimers;
+import org.trestle.node.alarm.Alarm;
 
 final class ResourceAlarmsTest {
     private static final long MIB = 1 << 20;

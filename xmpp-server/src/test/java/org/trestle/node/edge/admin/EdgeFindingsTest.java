@@ -21,10 +21,10 @@ import org.trestle.edge.protocol.EdgeStatusReport.Activity;
 import org.trestle.edge.protocol.EdgeStatusReport.RelayState;
 import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.net.ServerIdentity;
+import org.trestle.node.alarm.Alarm;
 import org.trestle.node.console.CheckOutcome;
 import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.console.HealthCheckCategory;
-import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.doctor.DoctorReport;
 import org.trestle.node.edge.EdgeRecord;
 import org.trestle.node.edge.link.LinkFailure;
@@ -139,7 +139,7 @@ final class EdgeFindingsTest {
                         .map(DiagnosticFinding::stops)
                         .toList());
         assertEquals(
-                List.of(Alarm.EDGE_UNREACHABLE),
+                List.of(EdgeAlarms.EDGE_UNREACHABLE),
                 new EdgeAlarms("xmpp1", () -> List.of(working.link(), edge().link()))
                         .now().stream().map(Alarm::type).toList());
     }

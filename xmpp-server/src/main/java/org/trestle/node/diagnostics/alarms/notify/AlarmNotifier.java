@@ -22,9 +22,9 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
-import org.trestle.node.diagnostics.alarms.Alarm;
-import org.trestle.node.diagnostics.alarms.AlarmTracker;
-import org.trestle.node.diagnostics.alarms.AlarmTracker.ActiveAlarm;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
+import org.trestle.node.alarm.AlarmTracker.ActiveAlarm;
 import org.trestle.node.sessions.StringRowJsonCodec;
 
 /**

@@ -21,6 +21,56 @@ public record NotificationConfig(
         int perHour,
         @Nullable Mail mail,
         @Nullable Webhook webhook) {
+    /** The section of {@code reference.conf} with these options. */
+    static final String REFERENCE = """
+            # Notifications for alarms ("xmpp alarms"). One node of the cluster sends a notification when an alarm is raised and another
+            # when it clears. Give all nodes the same options, and test them with "xmpp alarms test".
+            alarms {
+              # The debounce interval. An alarm that clears within this time is not reported, and an alarm that recurs within this time is
+              # treated as still active.
+              gather = 30 s
+
+              # The maximum number of notifications that a node sends per hour. The next notification states how many were suppressed.
+              per-hour = 20
+
+              mail {
+                # The host name or address of the SMTP server; null disables email notifications.
+                server = null
+
+                # The encryption of the SMTP connection: "starttls", "tls" or "none". With the first two, nothing is sent unless the
+                # connection is encrypted.
+                security = starttls
+
+                # The port of the SMTP server; null uses 587 for "starttls", 465 for "tls" and 25 for "none".
+                port = null
+
+                # A PEM file with the CA certificates for verifying the SMTP server; null uses this host's trust store.
+                bundle = null
+
+                # The SMTP user name, and a file whose first line is the password. Set both, or leave both null to send without
+                # authentication.
+                user = null
+                password-file = null
+
+                # The sender address and the recipient addresses. Both are required when a server is set.
+                from = null
+                to = []
+              }
+
+              webhook {
+                # The URL to which each notification is posted as a JSON object; null disables the webhook. Redirects are not followed.
+                # A user name and password in the URL are sent with HTTP Basic authentication.
+                url = null
+
+                # A PEM file with the CA certificates for verifying the webhook's server; null uses this host's trust store.
+                bundle = null
+
+                # A file with the secret for signing notifications; null sends them unsigned. The X-Trestle-Signature header contains
+                # "sha256=" followed by the hexadecimal HMAC of the body.
+                secret-file = null
+              }
+            }
+            """;
 
     /** The encryption of the SMTP connection. */
     public enum Security {

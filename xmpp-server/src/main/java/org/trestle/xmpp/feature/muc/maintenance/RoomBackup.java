@@ -111,7 +111,7 @@ public final class RoomBackup {
         now.rows(RoomStore.OCCUPANTS).forEachRemaining(row -> occupied.add(address(row)));
         Map<String, List<Row>> details = new HashMap<>();
         for (String table : now.names()) {
-            if (isRoomTable(table) && !table.equals(ROOMS) && TableCatalog.kindOf(table) != TableKind.LIVE_STATE) {
+            if (isRoomTable(table) && !table.equals(ROOMS) && now.catalog().kindOf(table) != TableKind.LIVE_STATE) {
                 now.rows(table)
                         .forEachRemaining(row -> details.computeIfAbsent(address(row), room -> new ArrayList<>())
                                 .add(row));
@@ -121,6 +121,7 @@ public final class RoomBackup {
         for (String address : addresses) {
             Row row = now.get(ROOMS, address);
             planRoom(
+                    now.catalog(),
                     plan,
                     address,
                     row == null ? null : Room.decode(row),
@@ -130,7 +131,13 @@ public final class RoomBackup {
         return plan;
     }
 
-    private void planRoom(Plan plan, String address, @Nullable Room current, boolean occupied, List<Row> details) {
+    private void planRoom(
+            TableCatalog catalog,
+            Plan plan,
+            String address,
+            @Nullable Room current,
+            boolean occupied,
+            List<Row> details) {
         List<Change.Op> roomWrites = occupied ? plan.occupiedRooms() : plan.writes();
         Row saved = savedRooms.get(address);
         if (saved == null) {
@@ -150,12 +157,12 @@ public final class RoomBackup {
         boolean sameRoom = current != null && current.salt().equals(target.salt());
         Map<String, Row> surplus = new TreeMap<>();
         for (Row row : details) {
-            if (isConfiguration(row) || !(sameRoom || (occupied && isTransient(row)))) {
+            if (isConfiguration(catalog, row) || !(sameRoom || (occupied && isTransient(row)))) {
                 surplus.put(row.table() + " " + row.key(), row);
             }
         }
         for (Row row : savedDetails.getOrDefault(address, List.of())) {
-            if (isConfiguration(row) || !(sameRoom || occupied)) {
+            if (isConfiguration(catalog, row) || !(sameRoom || occupied)) {
                 byte[] value = row.table().equals(RoomStore.EVENTS) ? withoutSession(row.value()) : row.value();
                 Row present = surplus.remove(row.table() + " " + row.key());
                 if (present == null || !Arrays.equals(present.value(), value)) {
@@ -166,8 +173,8 @@ public final class RoomBackup {
         surplus.values().forEach(row -> plan.writes().add(delete(row.table(), row.key())));
     }
 
-    private static boolean isConfiguration(Row row) {
-        return TableCatalog.kindOf(row.table()) == TableKind.CONFIGURATION;
+    private static boolean isConfiguration(TableCatalog catalog, Row row) {
+        return catalog.kindOf(row.table()) == TableKind.CONFIGURATION;
     }
 
     private static Change.Op delete(String table, String key) {

@@ -9,7 +9,6 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.muc.model.HistoryEntry;
 import org.trestle.xmpp.feature.muc.model.Occupant;
@@ -82,7 +81,7 @@ public final class RoomMemoryAccounting {
      */
     public ListenerRegistration follow() {
         List<ListenerRegistration> watches = new ArrayList<>();
-        for (String table : TableCatalog.names()) {
+        for (String table : tables.catalog().names()) {
             if (RoomStore.isRoomTable(table)) {
                 watches.add(tables.watch(table, (before, after) -> {
                     Row row = after == null ? before : after;

@@ -30,8 +30,8 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.sim.SimTimers;
-import org.trestle.node.diagnostics.alarms.Alarm;
-import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.node.alarm.Alarm;
+import org.trestle.node.alarm.AlarmTracker;
 import org.trestle.node.diagnostics.alarms.BackgroundTaskAlarms;
 
 /** Tests notifications against local mail and HTTP servers. */

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
-import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.node.alarm.AlarmTracker;
 
 /** Provides fake notification channels that accept every message. */
 public final class FakeAlarmNotifier {

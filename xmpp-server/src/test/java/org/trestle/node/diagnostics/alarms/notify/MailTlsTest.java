@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.alarm.Alarm;
 import org.trestle.node.diagnostics.alarms.notify.NotificationConfig.Security;
 import org.trestle.node.pki.TestCa;
 

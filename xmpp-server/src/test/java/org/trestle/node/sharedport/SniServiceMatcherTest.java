@@ -1,4 +1,4 @@
-package org.trestle.node;
+package org.trestle.node.sharedport;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;

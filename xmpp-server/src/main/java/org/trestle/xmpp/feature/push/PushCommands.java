@@ -1,37 +1,28 @@
-package org.trestle.node.xmpp;
+package org.trestle.xmpp.feature.push;
 
 import java.util.List;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** The {@code xmpp push} commands, which decide what push notifications (XEP-0357) reveal. */
-public final class PushCommands {
+final class PushCommands {
     private static final OutputFields<Boolean> CONTENT = OutputFields.<Boolean>of()
             .with("Sender and text in notifications", "content", OutputSchema.FLAG, included -> included);
 
     private final Cluster cluster;
-    private final ClusterWideSettingsStore settings;
 
-    public PushCommands(Cluster cluster, ClusterWideSettingsStore settings) {
+    PushCommands(Cluster cluster) {
         this.cluster = cluster;
-        this.settings = settings;
     }
 
-    public List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
-    }
-
-    public static List<CommandDefinition<PushCommands, ?>> definitions() {
+    static List<CommandDefinition<PushCommands, ?>> definitions() {
         return List.of(
                 CommandDefinition.readOnly(
                         "xmpp push content",
@@ -53,11 +44,11 @@ public final class PushCommands {
 
     private boolean show(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
-        return settings.get(ClusterWideSetting.PUSH_CONTENT) != null;
+        return PushPublisher.CONTENT.isSet(cluster.tables());
     }
 
     private Confirmation include(boolean included) throws ConsoleException {
-        Await.appliedEverywhere(cluster, settings.set(ClusterWideSetting.PUSH_CONTENT, included ? true : null));
+        Await.appliedEverywhere(cluster, PushPublisher.CONTENT.set(cluster.tables(), included ? true : null));
         return Confirmation.of(
                 included
                         ? "push notifications contain the sender and the start of unencrypted text; the operators of the push services can read both"

@@ -1,4 +1,4 @@
-package org.trestle.node.diagnostics.alarms;
+package org.trestle.node.alarm;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.time.Timers;
@@ -37,8 +38,12 @@ public final class AlarmTracker implements AutoCloseable {
     public record ActiveAlarm(String id, Alarm alarm, Duration age) {}
 
     public AlarmTracker(List<Source> sources, Timers timers) {
-        this.sources = List.copyOf(sources);
+        this.sources = new CopyOnWriteArrayList<>(sources);
         this.timers = timers;
+    }
+
+    public void add(Source source) {
+        sources.add(source);
     }
 
     /** Starts polling the sources. */

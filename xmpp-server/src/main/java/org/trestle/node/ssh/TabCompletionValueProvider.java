@@ -1,4 +1,4 @@
-package org.trestle.node;
+package org.trestle.node.ssh;
 
 import java.util.List;
 import org.trestle.auth.accounts.Operator;
@@ -17,7 +17,7 @@ import org.trestle.node.settings.ClusterWideSettingsStore;
 /**
  * Supplies argument values for tab completion. It uses only this node's local data, so it never waits for another node.
  */
-record TabCompletionValueProvider(
+public record TabCompletionValueProvider(
         Cluster cluster,
         OperatorAccountStore operators,
         CallBridges callBridges,

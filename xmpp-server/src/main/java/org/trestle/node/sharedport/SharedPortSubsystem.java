@@ -1,4 +1,4 @@
-package org.trestle.node;
+package org.trestle.node.sharedport;
 
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -16,8 +16,8 @@ import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.ListenerConnectionLimiter;
-import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.http.HttpServer;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.net.port.SharedPortProtocol;
@@ -38,33 +38,39 @@ import org.trestle.node.xmpp.XmppSharedPortProtocol;
 import org.trestle.turn.net.TurnTls;
 
 /** Runs the port that HTTPS, XMPP and TURN share on this node, regardless of which of them are currently running. */
-final class SharedPortSubsystem implements Subsystem {
+public final class SharedPortSubsystem implements Subsystem {
     private static final Logger log = LoggerFactory.getLogger(SharedPortSubsystem.class);
 
     private final Dependencies dependencies;
     private final List<SharedPort> ports = new ArrayList<>();
     private final List<Meter> meters = new ArrayList<>();
 
-    /** The dependencies of the shared port. */
-    record Dependencies(
-            NodeOptions config,
+    /**
+     * The dependencies of the shared port.
+     *
+     * @param others further protocols, such as the SOCKS5 proxy
+     */
+    public record Dependencies(
+            NodeConfig.Listen listen,
+            ProxyProtocol proxies,
+            ProtocolDetectionLimits limits,
             EventLoopGroup loops,
             XmppService xmpp,
             TurnService turn,
             HttpServer web,
-            SharedPortProtocol socks,
+            List<SharedPortProtocol> others,
             XmppSettingsFactory options,
             NodeCertificates keys,
             AcmeChallengeStore challenges,
-            ConcurrentHandshakeLimiter gate,
+
             MeterRegistry metrics) {}
 
-    SharedPortSubsystem(Dependencies dependencies) {
+    public SharedPortSubsystem(Dependencies dependencies) {
         this.dependencies = dependencies;
     }
 
     /** Returns the ports to bind; none if no shared port is configured. */
-    static List<PortCheck.Port> ports(NodeConfig.Listen listen) throws ConsoleException {
+    public static List<PortCheck.Port> ports(NodeConfig.Listen listen) throws ConsoleException {
         if (listen.shared() == 0) {
             return List.of();
         }
@@ -81,7 +87,7 @@ final class SharedPortSubsystem implements Subsystem {
     /** Opens the port on the node's listen addresses, if a shared port is configured. */
     @Override
     public void start() throws ConsoleException {
-        NodeConfig.Listen listen = dependencies.config().node().listen();
+        NodeConfig.Listen listen = dependencies.listen();
         if (listen.shared() == 0) {
             return;
         }
@@ -98,30 +104,24 @@ final class SharedPortSubsystem implements Subsystem {
     }
 
     private SharedPort.Settings settings() throws ConsoleException {
-        NodeOptions config = dependencies.config();
-        ProtocolDetectionLimits defaults = ProtocolDetectionLimits.DEFAULT;
+
         try {
             SslContext turn = TurnTls.streams(dependencies.turn().identity().keys());
             SniServiceMatcher names = new SniServiceMatcher(
                     dependencies.turn().identity()::now,
                     dependencies.keys().keys(),
                     dependencies.turn()::advertisedAddress);
+            List<SharedPortProtocol> served = new ArrayList<>();
+            served.add(new XmppSharedPortProtocol(dependencies.options()::clientTls, dependencies.xmpp()::adopt));
+            served.add(new TurnSharedPortProtocol(turn, names::matchesOnlyRelay, dependencies.turn()::adopt));
+            served.add(dependencies.web());
+            served.addAll(dependencies.others());
+            served.add(new TlsAlpnChallengeService(dependencies.challenges()));
             return new SharedPort.Settings(
-                    List.of(
-                            new XmppSharedPortProtocol(dependencies.options()::clientTls, dependencies.xmpp()::adopt),
-                            new TurnSharedPortProtocol(turn, names::matchesOnlyRelay, dependencies.turn()::adopt),
-                            dependencies.web(),
-                            dependencies.socks(),
-                            new TlsAlpnChallengeService(dependencies.challenges())),
+                    served,
                     "trestle.listen.shared",
-                    config.web()
-                            .balancers()
-                            .rules(config.turn().proxies(), config.web().proxies()),
-                    new ProtocolDetectionLimits(
-                            defaults.undecided(),
-                            config.xmpp().limits().unauthenticatedPerAddress(),
-                            defaults.decision(),
-                            dependencies.gate()),
+                    dependencies.proxies(),
+                    dependencies.limits(),
                     dependencies.options().buffers());
         } catch (SSLException unusable) {
             throw new ConsoleException("cannot initialize TLS for TURN clients: " + unusable.getMessage(), unusable);

@@ -1,4 +1,4 @@
-package org.trestle.node;
+package org.trestle.node.diagnostics.reachability;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,10 +10,8 @@ import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.EdgeStatusReport.RelayState;
 import org.trestle.node.diagnostics.outside.CallJoinPageHostCheck;
 import org.trestle.node.diagnostics.outside.ProbeTargetsAndCredentials;
-import org.trestle.node.diagnostics.reachability.EdgeProbeTargets;
-import org.trestle.node.diagnostics.reachability.ExternalTrafficObservation;
 import org.trestle.node.diagnostics.reachability.ExternalTrafficObservation.Kind;
-import org.trestle.node.diagnostics.reachability.ObservedRelay;
+import org.trestle.node.edge.admin.EdgeService;
 import org.trestle.node.edge.admin.EdgeStatusSnapshot;
 import org.trestle.node.edge.link.LinkState;
 import org.trestle.node.edge.serve.EdgeTurnServerAdvertiser;
@@ -24,10 +22,10 @@ import org.trestle.turn.probe.ProbeLogin;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 
 /** Describes the edges to the checks of reachability from outside. */
-record EdgeReachabilityAdapter(EdgeProxyWiring edges) implements EdgeProbeTargets {
+public record EdgeReachabilityAdapter(EdgeService edges) implements EdgeProbeTargets {
     @Override
     public boolean exist() {
-        return !edges.store.edges().isEmpty();
+        return edges.hasEdges();
     }
 
     private static boolean isOffered(LinkState link) {
@@ -37,7 +35,7 @@ record EdgeReachabilityAdapter(EdgeProxyWiring edges) implements EdgeProbeTarget
     @Override
     public List<ProbeTargetsAndCredentials.RelayEndpoints> relays() {
         List<ProbeTargetsAndCredentials.RelayEndpoints> relays = new ArrayList<>();
-        for (LinkState link : edges.links.states()) {
+        for (LinkState link : edges.links().states()) {
             AdvertisedEdgeConfig edge = link.profile();
             if (edge != null && isOffered(link)) {
                 IssuedCredentials login = edges.probeCredentials(link.edge());
@@ -56,7 +54,7 @@ record EdgeReachabilityAdapter(EdgeProxyWiring edges) implements EdgeProbeTarget
     @Override
     public List<ObservedRelay> observedRelays() throws ConsoleException {
         List<ObservedRelay> relays = new ArrayList<>();
-        for (EdgeStatusSnapshot snapshot : exist() ? edges.control.survey().edges() : List.<EdgeStatusSnapshot>of()) {
+        for (EdgeStatusSnapshot snapshot : exist() ? edges.control().survey().edges() : List.<EdgeStatusSnapshot>of()) {
             AdvertisedEdgeConfig edge = snapshot.link().profile();
             EdgeStatusReport report = snapshot.report();
             if (edge != null && isOffered(snapshot.link())) {
@@ -97,9 +95,9 @@ record EdgeReachabilityAdapter(EdgeProxyWiring edges) implements EdgeProbeTarget
 
     @Override
     public List<ProbeTargetsAndCredentials.EdgeEndpoint> httpsEndpoints() {
-        return edges.certificates.byName().entrySet().stream()
+        return edges.certificates().byName().entrySet().stream()
                 .limit(1)
-                .flatMap(name -> edges.links.states().stream()
+                .flatMap(name -> edges.links().states().stream()
                         .flatMap(link -> Stream.ofNullable(link.profile()))
                         .filter(edge -> edge.httpsPort() != 0)
                         .map(edge -> new ProbeTargetsAndCredentials.EdgeEndpoint(
@@ -112,6 +110,6 @@ record EdgeReachabilityAdapter(EdgeProxyWiring edges) implements EdgeProbeTarget
 
     @Override
     public List<String> joinNames() {
-        return CallJoinPageHostCheck.namesOf(edges.joinOrigin(null));
+        return CallJoinPageHostCheck.namesOf(edges.origin());
     }
 }

@@ -1,4 +1,4 @@
-package org.trestle.node.backup;
+package org.trestle.node.subsystem;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -13,7 +13,7 @@ import org.trestle.node.shell.ConsoleException;
 
 /**
  * Data in a backup that is too large for the replicated tables, such as archives. It is streamed as entries after the
- * tables. Register a section with {@link BackupCreator#add}. All methods may block.
+ * tables. Register a section with {@link NodeHooks#addBackupSection}. All methods may block.
  */
 public interface BackupSection {
 

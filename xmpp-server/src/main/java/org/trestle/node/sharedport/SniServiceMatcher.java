@@ -1,4 +1,4 @@
-package org.trestle.node;
+package org.trestle.node.sharedport;
 
 import java.net.InetAddress;
 import java.util.List;
@@ -15,7 +15,7 @@ import org.trestle.net.SniKeyManager;
  * @param xmppKeys the XMPP certificates
  * @param publicAddress the relay's address as clients see it, including behind a 1:1 NAT; null while there is none
  */
-record SniServiceMatcher(
+public record SniServiceMatcher(
         Supplier<ServerIdentity> relayIdentity, SniKeyManager xmppKeys, Supplier<@Nullable InetAddress> publicAddress) {
 
     /**
@@ -24,7 +24,7 @@ record SniServiceMatcher(
      * @param serverName the client's SNI name; null if it sent none
      * @param address the local address of the connection
      */
-    boolean matchesOnlyRelay(@Nullable String serverName, String address) {
+    public boolean matchesOnlyRelay(@Nullable String serverName, String address) {
         ServerIdentity relay = relayIdentity.get();
         return hosts(serverName, address).stream().anyMatch(host -> relay.covers(host) && !xmppKeys.covers(host));
     }

@@ -1,4 +1,4 @@
-package org.trestle.node.diagnostics.calls;
+package org.trestle.node.spaces;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;

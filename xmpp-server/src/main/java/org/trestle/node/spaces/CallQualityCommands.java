@@ -1,4 +1,4 @@
-package org.trestle.node.diagnostics.calls;
+package org.trestle.node.spaces;
 
 import java.time.Duration;
 import java.util.Comparator;
@@ -17,7 +17,6 @@ import org.trestle.node.console.PageOptions;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Subsystem;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.spaces.MeetingSpaceAndCallStores;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
 import org.trestle.xmpp.feature.calls.quality.CallQualityLog;
 import org.trestle.xmpp.feature.calls.quality.ParticipantQuality;

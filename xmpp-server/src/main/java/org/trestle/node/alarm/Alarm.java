@@ -1,4 +1,4 @@
-package org.trestle.node.diagnostics.alarms;
+package org.trestle.node.alarm;
 
 import java.lang.reflect.Field;
 import java.util.ArrayList;
@@ -6,9 +6,9 @@ import java.util.List;
 
 /**
  * A condition that needs an operator's attention. The Javadoc of each type constant is its description in
- * {@code docs/reference/alarms.md}.
+ * {@code docs/reference/alarms.md}. A capability declares its own types.
  *
- * @param type one of the constants below; a released type never changes
+ * @param type one of the constants below, or a type of a capability; a released type never changes
  * @param about the affected item, such as the name of a node; empty if the type can occur only once
  * @param reason the {@code failureReason} of the {@code /api/v1} API
  * @param description describes the condition for an operator
@@ -29,9 +29,6 @@ public record Alarm(String type, String about, String reason, String description
 
     /** A configured call bridge tries to connect and is refused. */
     public static final String BRIDGE_REFUSED = "xmppRegistrationFailure";
-
-    /** Spaces exist, but no call bridge that hosts spaces has been connected for 30 s. */
-    public static final String SPACES_UNAVAILABLE = "spacesUnavailable";
 
     /** A component that matches no configured call bridge is refused repeatedly. */
     public static final String COMPONENT_REFUSED = "xmppComponentRefused";
@@ -75,23 +72,8 @@ public record Alarm(String type, String about, String reason, String description
     /** A node cannot use the archives' PostgreSQL database. Chat continues, but older history cannot be read. */
     public static final String DATABASE_UNAVAILABLE = "databaseUnavailable";
 
-    /** A node refuses uploads, because its disk has reached the reserve for its other data. */
-    public static final String UPLOAD_DISK_FULL = "uploadDiskFull";
-
-    /** A node cannot restore the missing or damaged copies of uploaded files. */
-    public static final String UPLOADS_AT_RISK = "uploadCopiesMissing";
-
-    /** No node and no bucket has an intact copy of some uploaded files. */
-    public static final String UPLOADS_LOST = "uploadsLost";
-
-    /** Backups are scheduled, but the latest complete one is older than the allowed age. */
-    public static final String BACKUP_TOO_OLD = "backupTooOld";
-
     /** A restore or a rollback was interrupted, so archives, profiles or uploaded files are missing until it is repeated. */
     public static final String RESTORE_UNFINISHED = "restoreUnfinished";
-
-    /** A node cannot use the S3 bucket for uploads. New files stay on the nodes' disks meanwhile. */
-    public static final String S3_UNAVAILABLE = "s3Unavailable";
 
     /** A node is close to its file descriptor limit and will soon be unable to accept connections. */
     public static final String DESCRIPTORS_USED = "fileDescriptorsUsed";
@@ -110,21 +92,6 @@ public record Alarm(String type, String about, String reason, String description
 
     /** A TURN server refuses the credentials that the cluster issues or stores for it. */
     public static final String RELAY_CREDENTIALS_REFUSED = "turnCredentialsRefused";
-
-    /** A node has had no tunnel to an edge for ten seconds. {@link #about} is the edge. */
-    public static final String EDGE_UNREACHABLE = "edgeUnreachable";
-
-    /** An operator has drained an edge, and it does not accept new clients. {@link #about} is the edge. */
-    public static final String EDGE_DRAINING = "edgeDraining";
-
-    /** A node cannot use the LDAP directory of a domain, so password logins fail. {@link #about} is the domain. */
-    public static final String LDAP_UNAVAILABLE = "ldapUnavailable";
-
-    /** Some accounts, rosters or vCards do not agree with the LDAP directory, or a change needs confirmation. {@link #about} is the domain. */
-    public static final String LDAP_SYNC_INCOMPLETE = "ldapSyncIncomplete";
-
-    /** A configured syslog server cannot be reached. */
-    public static final String SYSLOG_UNAVAILABLE = "syslogServerUnavailable";
 
     /** Returns the values of the type constants. */
     public static List<String> types() {

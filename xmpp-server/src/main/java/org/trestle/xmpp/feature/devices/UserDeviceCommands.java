@@ -1,4 +1,4 @@
-package org.trestle.node.users;
+package org.trestle.xmpp.feature.devices;
 
 import java.util.List;
 import org.trestle.auth.ErrorCategory;
@@ -10,15 +10,11 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.feature.devices.AccountDevices;
-import org.trestle.xmpp.feature.devices.Device;
-import org.trestle.xmpp.feature.push.PushRegistrationStore;
 import org.trestle.xmpp.jid.BareJid;
 
 /** The commands that list a user's devices and FAST tokens (XEP-0484), and that log devices out. */
@@ -57,14 +53,10 @@ public final class UserDeviceCommands {
     private final AccountDevices devices;
     private final Accounts accounts;
 
-    public UserDeviceCommands(Cluster cluster, Accounts accounts) {
+    UserDeviceCommands(Cluster cluster, Accounts accounts, AccountDevices.PushDevices pushDevices) {
         this.cluster = cluster;
         this.accounts = accounts;
-        this.devices = new AccountDevices(cluster, accounts, PushRegistrationStore::devices);
-    }
-
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
+        this.devices = new AccountDevices(cluster, accounts, pushDevices);
     }
 
     public static List<CommandDefinition<UserDeviceCommands, ?>> definitions() {
@@ -99,7 +91,7 @@ public final class UserDeviceCommands {
     }
 
     private Confirmation revoke(ConsoleRequest request) throws ConsoleException {
-        Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
+        ReadBarrier.require(cluster);
         String jid = account(request);
         String client = request.argumentOrNull(1);
         List<String> clients = devices.list(BareJid.of(jid)).stream()
@@ -118,7 +110,7 @@ public final class UserDeviceCommands {
     }
 
     /** Returns the first argument as a normalized bare JID. */
-    static String bareJid(ConsoleRequest request) throws ConsoleException {
+    public static String bareJid(ConsoleRequest request) throws ConsoleException {
         try {
             return CredentialNormalizer.bareJid(request.argument(0));
         } catch (IllegalArgumentException invalid) {

@@ -1,0 +1,224 @@
+package org.trestle.node;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.trestle.cluster.api.Membership;
+import org.trestle.cluster.node.ClusterNode;
+import org.trestle.cluster.time.Timers;
+import org.trestle.node.backup.BackupCommands;
+import org.trestle.node.backup.BackupCreator;
+import org.trestle.node.backup.NodeSettingsAndKeyFiles;
+import org.trestle.node.config.ConfigurationException;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.console.Subsystem;
+import org.trestle.node.diagnostics.doctor.HostResources;
+import org.trestle.node.diagnostics.probe.ProbeCommands;
+import org.trestle.node.diagnostics.support.KnownSecrets;
+import org.trestle.node.diagnostics.support.NodeInfoCollector;
+import org.trestle.node.diagnostics.support.SupportCommands;
+import org.trestle.node.drain.DrainCommands;
+import org.trestle.node.drain.NodeDrain;
+import org.trestle.node.federation.FederationCapability;
+import org.trestle.node.migration.MigrationCommands;
+import org.trestle.node.migration.MigrationDependencies;
+import org.trestle.node.pki.CertificateValidator;
+import org.trestle.node.pki.PkiException;
+import org.trestle.node.pki.PkiFileResolver;
+import org.trestle.node.pki.TlsIdentityArgumentLoader;
+import org.trestle.node.pki.usage.CertificateUsageCommands;
+import org.trestle.node.pki.usage.LocalCertificateUses;
+import org.trestle.node.pubsub.PubSubCommands;
+import org.trestle.node.sessions.ClusterQuery;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.spaces.CallsCapability;
+import org.trestle.node.store.MemberRemovalGuard;
+import org.trestle.node.store.PostgresCommands;
+import org.trestle.node.store.StoreBackup;
+import org.trestle.node.store.StoreCommands;
+import org.trestle.node.subsystem.HttpsOrigin;
+import org.trestle.node.subsystem.NodeContext;
+import org.trestle.node.subsystem.NodeHooks;
+import org.trestle.node.web.join.CallLocator;
+import org.trestle.node.xmpp.DomainCommands;
+import org.trestle.node.xmpp.XmppSubsystem;
+import org.trestle.store.postgres.PostgresAdministration;
+import org.trestle.store.postgres.PostgresSettings;
+import org.trestle.xmpp.feature.pubsub.StoreBackedPubSubAdministration;
+
+/**
+ * The core of a node, on which the {@link Capabilities} are installed. Each part is built from the earlier ones. The
+ * methods create those subsystems of the core that have too many dependencies for a line in that list.
+ */
+final class NodeCore {
+    final NodeRuntime runtime;
+    final NodeAuthentication access;
+    final XmppAndTurnWiring services;
+    final NodeMonitoring monitoring;
+    final NodeContext context;
+    final AdminInterfaceWiring remote;
+    final Membership membership;
+    final PkiFileResolver pkiFiles;
+    final TlsIdentityArgumentLoader identities;
+    final StoreCommands store;
+    final BackupCreator backups;
+
+    private final NodeOptions options;
+    private final NodeConfig config;
+    private final ClusterNode cluster;
+    private final Timers timers;
+    private final NodeSettingsAndKeyFiles ownFiles;
+
+    NodeCore(NodeOptions options, ReverseOrderCloser started)
+            throws StartException, IOException, PkiException, ConsoleException {
+        this.options = options;
+        config = options.node();
+        NodeHooks hooks = new NodeHooks(started::add);
+        runtime = new NodeRuntime(options, started);
+        access = new NodeAuthentication(options, runtime, hooks, started);
+        services = new XmppAndTurnWiring(options, runtime, access, hooks, started);
+        monitoring = new NodeMonitoring(options, runtime, access, services, started);
+        cluster = runtime.cluster;
+        timers = runtime.timers;
+        context = new NodeContext(
+                config,
+                options.source(),
+                cluster,
+                runtime.store,
+                access.accounts,
+                access.callBridges,
+                runtime.settings,
+                services.changes,
+                new HttpsOrigin(config.node(), services.edges::origin),
+                timers,
+                runtime.metrics,
+                runtime.random,
+                hooks);
+        remote = new AdminInterfaceWiring(options, runtime, access, services, monitoring, context);
+
+        membership = new MemberRemovalGuard(cluster, cluster, runtime.store, hooks::countSoleCopies);
+        pkiFiles = new PkiFileResolver(runtime.files, services.changes::current);
+        identities = new TlsIdentityArgumentLoader(pkiFiles, CertificateValidator.of(config));
+        store = new StoreCommands(cluster, runtime.store, hooks::countDamagedCopies);
+        ownFiles = new NodeSettingsAndKeyFiles(config, options.turn().tls(), runtime.files);
+        backups = new BackupCreator(
+                cluster,
+                new ClusterQuery(cluster),
+                ownFiles,
+                services.changes::current,
+                services.queryExecutor,
+                timers::now);
+        backups.add(new StoreBackup(cluster, runtime.store));
+    }
+
+    /** Installs the capabilities, and returns their subsystems in start order. */
+    List<Subsystem> installCapabilities() throws IOException, ConfigurationException, ConsoleException {
+        Capabilities.install(context, this);
+        NodeHooks hooks = context.hooks();
+        hooks.alarms().forEach(monitoring.alarms::add);
+        hooks.backupSections().forEach(backups::add);
+        return hooks.subsystems();
+    }
+
+    Subsystem xmppSubsystem() {
+        return new XmppSubsystem(cluster, membership, access.callBridges, runtime.settings, identities, services.xmpp);
+    }
+
+    Subsystem domainCommands() {
+        return new DomainCommands(cluster, access.callBridges, runtime.settings, identities, services.xmpp);
+    }
+
+    CallsCapability.Dependencies forCalls() {
+        return new CallsCapability.Dependencies(
+                new CallLocator.LocalBridges(services.service::callBridges, services.service::sendIq),
+                services.failoverHosts,
+                () -> services.keys.own().certificate(),
+                access.cleaner);
+    }
+
+    FederationCapability.Dependencies forFederation() {
+        return new FederationCapability.Dependencies(
+                services.keys.keys(),
+                services.resolver,
+                services.xmppSettings.buffers(),
+                services.edges.links()::connect,
+                services.service::federation,
+                services.xmppSettings::federateWith);
+    }
+
+    Subsystem certificateUsageCommands() {
+        return new CertificateUsageCommands(
+                new ClusterQuery(cluster),
+                new LocalCertificateUses(services.keys, services.turn),
+                services.queryExecutor);
+    }
+
+    Subsystem probeCommands() {
+        return new ProbeCommands(access.callBridges, monitoring.diagnosis.probe(), monitoring.diagnosis.portProbe());
+    }
+
+    Subsystem backupCommands() {
+        return new BackupCommands(new BackupCommands.Dependencies(
+                cluster,
+                cluster,
+                backups,
+                ownFiles,
+                services.xmpp,
+                services.turn,
+                services.changes,
+                access.accounts,
+                access.deletedNames));
+    }
+
+    Subsystem postgresCommands() {
+        return new PostgresCommands(cluster, new PostgresAdministration(runtime.store, cluster));
+    }
+
+    Subsystem migrationCommands() {
+        return new MigrationCommands(new MigrationDependencies(
+                cluster, access.accounts, runtime.settings, runtime.store, timers, runtime.random));
+    }
+
+    Subsystem pubSubCommands() {
+        return new PubSubCommands(
+                cluster, new StoreBackedPubSubAdministration(cluster, runtime.store, timers, services.queryExecutor));
+    }
+
+    Subsystem drainCommands() {
+        return new DrainCommands(new NodeDrain(new NodeDrain.Dependencies(
+                cluster,
+                services.xmpp,
+                services.turn,
+                config.listen().component(),
+                config.listen().shared(),
+                timers)));
+    }
+
+    Subsystem supportCommands() {
+        NodeHooks hooks = context.hooks();
+        hooks.addSecrets(() -> PostgresSettings.secrets(cluster.tables()));
+        NodeInfoCollector info = new NodeInfoCollector(new NodeInfoCollector.Dependencies(
+                options.source().given(),
+                services.changes::current,
+                () -> Map.of(
+                        "XMPP and HTTPS",
+                        services.keys.own(),
+                        "TURN",
+                        services.turn.identity().now()),
+                () -> HostResources.now(config.data()),
+                timers::now));
+        KnownSecrets secrets = new KnownSecrets(
+                access.callBridges, services.turnTables, services.externalRelays, options.turn(), hooks::secrets);
+        return new SupportCommands(
+                new CommandDispatcher(hooks.commands()),
+                new SupportCommands.Dependencies(
+                        new ClusterQuery(cluster),
+                        monitoring.watch,
+                        info,
+                        secrets,
+                        access.callBridges,
+                        services.queryExecutor,
+                        timers::now));
+    }
+}

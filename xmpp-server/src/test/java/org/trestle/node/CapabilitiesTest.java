@@ -1,0 +1,83 @@
+package org.trestle.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.api.TableKind;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.subsystem.Capability;
+import org.trestle.testing.Repository;
+import org.trestle.xmpp.feature.push.PushCapability;
+
+final class CapabilitiesTest {
+    /**
+     * Push notifications are the smallest XEP with a command, a setting and stored data. Each of these texts identifies a
+     * part of it: its package, protocol, commands, setting, table and metric.
+     */
+    @Test
+    void onlyItsPackageAndTheListNameTheWorkedExample() throws IOException {
+        String home = PushCapability.class.getPackageName();
+        List<String> parts =
+                List.of(home, "urn:xmpp:push", "\"xmpp push", "\"push.content\"", "PREFIX + \"push\"", "xmpp.push.");
+        Set<String> foundAtHome = new HashSet<>();
+        List<String> elsewhere = new ArrayList<>();
+        for (Path file : Repository.javaFiles("src/main")) {
+            String source = Files.readString(file);
+            List<String> named = parts.stream().filter(source::contains).toList();
+            if (source.contains("package " + home + ";")) {
+                foundAtHome.addAll(named);
+            } else if (!named.isEmpty()) {
+                elsewhere.add(file.getFileName() + " " + named);
+            }
+        }
+
+        assertEquals(Set.copyOf(parts), foundAtHome);
+        assertEquals(List.of("Capabilities.java [" + home + "]"), elsewhere);
+        assertEquals(null, TableCatalog.CORE.kindOf("of-account.push"));
+        assertEquals(
+                TableKind.DURABLE_STATE,
+                Capability.catalogOf(Capabilities.declarations()).kindOf("of-account.push"));
+        assertTrue(new MetricDescriptions(Map.of()).all().keySet().stream().noneMatch(name -> name.contains(".push.")));
+    }
+
+    @Test
+    void helpWithoutANodeMatchesTheInstalledCommands(@TempDir Path data) throws IOException {
+        assertEquals(
+                Capabilities.commands().helpJson(),
+                new FakeNode(data).commands().helpJson());
+    }
+
+    @Test
+    void aCommandThatIsDeclaredButNotInstalledPreventsTheStart() {
+        List<ConsoleCommand<?>> installed =
+                new ArrayList<>(Capabilities.commands().commands());
+        Capabilities.requireDeclared(installed);
+        String missing = installed.remove(installed.size() - 1).line();
+
+        IllegalStateException refused =
+                assertThrows(IllegalStateException.class, () -> Capabilities.requireDeclared(installed));
+        assertTrue(refused.getMessage().contains(missing), refused.getMessage());
+    }
+
+    @Test
+    void aTableHasOneOwner() {
+        Capability second =
+                Capability.builder().table("users", TableKind.LIVE_STATE).build();
+
+        IllegalArgumentException refused =
+                assertThrows(IllegalArgumentException.class, () -> Capability.catalogOf(List.of(second)));
+        assertEquals("the replicated table \"users\" is declared twice", refused.getMessage());
+    }
+}
