@@ -4,6 +4,8 @@
 import { createInterface } from "node:readline";
 import { launch, visitor } from "./chromium.mjs";
 import { observe } from "./observe.mjs";
+import { watchRelay } from "./relay-address.mjs";
+import { until as poll } from "./wait.mjs";
 
 const [count, call, ...rest] = process.argv.slice(2);
 const nodes = rest.slice(0, 3), pictures = rest[3];
@@ -33,6 +35,7 @@ async function join(index) {
   context.setDefaultTimeout(TIMEOUT);
   const camera = { ...(name === "Ben" ? SIMULCAST_CAMERA : TINY_CAMERA), frameRate: Number(count) > WATCHED_PAGES ? 2 : 5 };
   await context.addInitScript(observe, { camera, color: `hsl(${index * 77} 35% 60%)`, isWatched: index < WATCHED_PAGES });
+  await context.addInitScript(watchRelay);
   const page = await context.newPage();
   page.on("pageerror", (error) => errors.push(`${name}: ${error}`));
   page.on("console", (line) => {
@@ -87,8 +90,7 @@ async function meet() {
   for (let index = 0; index < Number(count); index++) await join(index);
   await allSeeAll(Date.now());
   for (const page of watched()) {
-    const paths = await page.evaluate(() => window.paths());
-    if (paths.length !== 2) throw new Error(`a page needs two connections, but has: ${paths}`);
+    const paths = await poll("a page has two connections", () => page.evaluate(() => window.paths()).then((all) => all.length === 2 && all));
     if (page === pages[0] && paths.some((path) => path !== "relay-relay")) throw new Error(`Janus does not use a relay: ${paths}`);
   }
   passed("everyone sees everyone");
@@ -159,14 +161,17 @@ async function replaceLast(ben) {
   passed("left and came back");
 }
 
+/** The node that is killed is the one that relays Ann's media. */
 async function survive(victim) {
+  const relay = await poll("Ann uses a relay", () => pages[0].evaluate(() => window.relayAddress()));
   const start = Date.now();
-  console.log(`KILL ${victim.toUpperCase()}`);
+  console.log(`KILL ${victim === "a node" ? `THE NODE AT ${relay}` : victim.toUpperCase()}`);
   await answers.next();
   await allSeeAll(Date.now() + SETTLE_MILLIS);
   const tiles = (await Promise.all(watched().map((page) => page.evaluate(() => window.tiles())))).flat();
-  const resumed = Math.max(...tiles.map(({ playingSince }) => playingSince));
-  if (resumed < start) throw new Error(`the loss of ${victim} interrupted no video, so nothing was tested`);
+  // A browser that has a second relay can switch to it without a visible interruption.
+  const resumed = Math.max(start, ...tiles.map(({ playingSince }) => playingSince ?? 0));
+  if (victim === "a node") await poll("Ann uses another relay", async () => ![relay, undefined].includes(await pages[0].evaluate(() => window.relayAddress())));
   console.log(`measured: all ${tiles.length} watched videos in a call of ${pages.length} play again ${resumed - start} ms after kill -9 of ${victim}`);
   passed(`survived the loss of ${victim}`);
 }

@@ -6,6 +6,7 @@ import { chromium } from "playwright-core";
 import puppeteer from "puppeteer-core";
 import { LIMIT } from "./chromium.mjs";
 import { startLoudspeaker, writeVoice } from "./loudspeaker.mjs";
+import { watchRelay } from "./relay-address.mjs";
 import { STEP_MILLIS, until } from "./wait.mjs";
 
 /** This much recorded silence shows that nobody is heard. The voices pause for a tenth of it. */
@@ -70,7 +71,7 @@ async function openChromium(directory, env, wrapper) {
       `--use-file-for-fake-audio-capture=${writeVoice(`${directory}/voice.wav`, 140 + 110 * voices++)}`] });
   const context = await browser.newContext({ ignoreHTTPSErrors: true, locale: "en", viewport: VIEWPORT });
   context.setDefaultTimeout(STEP_MILLIS);
-  await context.addInitScript(watchCapture);
+  for (const script of [watchCapture, watchRelay]) await context.addInitScript(script);
   return { browser, page: await context.newPage() };
 }
 
@@ -80,7 +81,7 @@ async function openFirefox(_, env) {
     defaultViewport: VIEWPORT, extraPrefsFirefox: { "media.navigator.streams.fake": true, "media.navigator.permission.disabled": true } });
   const page = await browser.newPage();
   page.setDefaultTimeout(STEP_MILLIS);
-  for (const script of [paintScreen, watchCapture]) await page.evaluateOnNewDocument(script);
+  for (const script of [paintScreen, watchCapture, watchRelay]) await page.evaluateOnNewDocument(script);
   return { browser, page };
 }
 

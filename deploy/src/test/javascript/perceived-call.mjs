@@ -147,6 +147,10 @@ async function interruptUdp() {
   return Date.now();
 }
 
+/** The node that is killed is the one that relays Ben's media. */
+const lose = async (victim) =>
+  kill(victim === "a node" ? `the node at ${await until("Ben uses a relay", () => ben.page.evaluate(() => window.relayAddress()))}` : victim);
+
 /** The old address stops working without any notice to the other end, as when a laptop changes its network. */
 function changeAddress() {
   shell(`old=$(ip -o -4 address show uplink | grep -o '10.78.0.[0-9]*' | head -n 1)
@@ -163,7 +167,7 @@ try {
   await followIntent();
   await switchOn();
   await request("START A SPARE BRIDGE");
-  for (const victim of victims.split(",")) await survive(`the loss of ${victim}`, () => kill(victim));
+  for (const victim of victims.split(",")) await survive(`the loss of ${victim}`, () => lose(victim));
   for (const person of [ben, ann]) await person.press("Leave");
   for (const error of [...ann.errors, ...ben.errors]) console.log(`FAILED ${error}`);
 } catch (failure) {

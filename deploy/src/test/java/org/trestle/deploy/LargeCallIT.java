@@ -8,9 +8,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.Timeout;
  * call, and {@code -Dtrestle.timing=default} gives the cluster its default timeouts, as a measurement needs.
  */
 @Timeout(1200)
+@Tag("browser")
 final class LargeCallIT {
     private static final String DEFAULT_TIMING = "trestle.cluster { election = 300 ms, lease = 2 s, submit = 5 s }";
     private static final String CALL_ID = "1000";
@@ -60,11 +63,8 @@ final class LargeCallIT {
     }
 
     private static List<String> runCall(IsolatedHost host, TestCluster cluster, BridgeProcess bridge) throws Exception {
-        Map<String, PageScript.Action> actions = Map.of(
-                "KILL JANUS",
-                () -> assertTrue(bridge.janus().destroyForcibly()),
-                "KILL THE BRIDGE",
-                () -> {
+        Map<String, PageScript.Action> actions = new HashMap<>(Map.of(
+                "KILL JANUS", () -> assertTrue(bridge.janus().destroyForcibly()), "KILL THE BRIDGE", () -> {
                     ProcessHandle janus = bridge.janus();
                     bridge.kill();
                     bridge.start();
@@ -73,10 +73,8 @@ final class LargeCallIT {
                             Await.TIMEOUT,
                             () -> "Janus ends with its bridge",
                             () -> janus.info().command().isEmpty());
-                },
-                // This node serves the owner's page, the bridge, and the nearest relay of both.
-                "KILL A NODE",
-                cluster.node(1)::kill);
+                }));
+        cluster.nodes().forEach(node -> actions.put("KILL THE NODE AT " + node.address(), node::kill));
         List<String> words = new ArrayList<>(List.of(System.getProperty("trestle.participants", "3"), CALL_ID));
         cluster.nodes().forEach(node -> words.add("https://" + node.address() + ":" + node.sharedPort() + "/join"));
         return PageScript.run(host.wrapper(), "large-call.mjs", Map.of(), actions, words.toArray(String[]::new));

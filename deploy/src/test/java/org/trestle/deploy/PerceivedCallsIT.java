@@ -7,6 +7,7 @@ import java.awt.image.BufferedImage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import javax.imageio.ImageIO;
@@ -64,10 +65,12 @@ final class PerceivedCallsIT {
 
     @BeforeEach
     void restartKilledNode() throws IOException {
-        if (!cluster.node(1).alive()) {
-            cluster.node(1).start();
-            cluster.awaitHealthy();
+        for (NodeProcess node : cluster.nodes()) {
+            if (!node.alive()) {
+                node.start();
+            }
         }
+        cluster.awaitHealthy();
     }
 
     /** Adds a space of the user ann, and returns its link. */
@@ -127,9 +130,21 @@ final class PerceivedCallsIT {
         return file;
     }
 
+    /** The owner uses Chromium, so both browsers send and play media in each mode. */
     @ParameterizedTest
-    @CsvSource({"mesh, chromium, 1", "mesh, firefox, 2", "janus, chromium, 3", "janus, firefox, 4"})
-    void peopleAreHeardAndSeenWhenTheyIntendToBe(String mode, String browser, int seed) throws Exception {
+    @CsvSource({"mesh, 2", "janus, 4"})
+    void peopleAreHeardAndSeenWhenTheyIntendToBe(String mode, int seed) throws Exception {
+        meet(mode, "firefox", seed);
+    }
+
+    @Tag("extended")
+    @ParameterizedTest
+    @CsvSource({"mesh, 1", "janus, 3"})
+    void aGuestInChromiumIsHeardAndSeenAsIntended(String mode, int seed) throws Exception {
+        meet(mode, "chromium", seed);
+    }
+
+    private static void meet(String mode, String browser, int seed) throws Exception {
         NodeProcess first = cluster.node(1);
         String options = "trestle.bridge.media = " + mode;
         try (BridgeProcess bridge = new BridgeProcess(first, mode + seed, options, server.wrapper());
@@ -137,7 +152,7 @@ final class PerceivedCallsIT {
             bridge.start();
             String link = addSpace(browser + " " + mode, "100" + seed);
             bridge.awaitReady();
-            Map<String, PageScript.Action> kills = Map.of(
+            Map<String, PageScript.Action> kills = new HashMap<>(Map.of(
                     "KILL JANUS",
                     () -> assertTrue(bridge.janus().destroyForcibly()),
                     "START A SPARE BRIDGE",
@@ -146,9 +161,8 @@ final class PerceivedCallsIT {
                         spare.awaitReady();
                     },
                     "KILL THE BRIDGE",
-                    bridge::kill,
-                    "KILL A NODE",
-                    first::kill);
+                    bridge::kill));
+            cluster.nodes().forEach(node -> kills.put("KILL THE NODE AT " + node.address(), node::kill));
             List<String> victims =
                     mode.equals("janus") ? List.of("Janus", "the bridge", "a node") : List.of("the bridge", "a node");
             List<String> expected = new ArrayList<>(List.of(
