@@ -1,6 +1,7 @@
 package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.trestle.node.BackupTerminal.assertContains;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.alarm.Alarm;
 import org.trestle.node.backup.BackupCreator;
@@ -36,11 +38,13 @@ final class BackupScheduleTest {
     private final List<BackupScheduleCommands> subsystems = new ArrayList<>();
     private final List<ExecutorService> executors = new ArrayList<>();
     private Path directory;
+    private FakeNode source;
 
     @BeforeEach
     void start(@TempDir Path data) throws IOException {
         directory = Files.createDirectory(data.resolve("backups"));
-        BackupCreator creator = new FakeNode(data).backups();
+        source = new FakeNode(data);
+        BackupCreator creator = source.backups();
         creator.add(section);
         section.notes.put("owner", "note");
         for (InMemoryMembers.Member member : nodes) {
@@ -127,6 +131,30 @@ final class BackupScheduleTest {
         pass(Duration.ofHours(1));
         assertEquals(List.of("0300", "0400"), files());
         assertEquals(List.of(), alarms());
+    }
+
+    @Test
+    void noBackupIsDeletedDuringAnUnfinishedRollback() throws IOException {
+        String ann = "ann@example.com";
+        CommandDispatcher commands = source.commands();
+        terminal.run(commands, 0, "xmpp domain example.com");
+        source.accounts().add(ann, "a password", false).toCompletableFuture().join();
+        section.notes.put(ann, "of Ann");
+        terminal.run(commands, 0, "backup snapshot night");
+        pass(Duration.ofHours(1));
+        source.accounts().del(ann).toCompletableFuture().join();
+        new DeletedAccountTombstones(source.tables)
+                .cleanAll()
+                .toCompletableFuture()
+                .join();
+        section.interruptAt = ann;
+        assertThrows(IOException.class, () -> terminal.run(commands, 0, "backup rollback night --force"));
+
+        pass(Duration.ofHours(1));
+        assertEquals(List.of("0000", "0100", "0200"), files());
+        terminal.run(commands, 0, "backup rollback night --force");
+        pass(Duration.ofHours(1));
+        assertEquals(List.of("0200", "0300"), files());
     }
 
     @Test

@@ -110,6 +110,11 @@ public final class BackupCreator {
         return clock.instant();
     }
 
+    /** Returns whether a restore or a rollback is running or was interrupted. */
+    public boolean isRestoring() {
+        return !new UnfinishedRestoreAlarms(cluster, clock).missingItems().isEmpty();
+    }
+
     /** Returns the nodes that do not respond or that run a version without backup support. */
     List<String> unavailableNodes() throws ConsoleException {
         return Await.done(query.query(FILES, NO_FILES), Await.CHANGE_TIMEOUT).unresponsive();

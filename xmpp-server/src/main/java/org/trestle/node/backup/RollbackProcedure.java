@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
@@ -43,6 +44,9 @@ final class RollbackProcedure {
     /** Whether this run may have changed the cluster. */
     private boolean hasChanged;
 
+    /** The backup that undoes this run, or null if none was written. */
+    private @Nullable String kept;
+
     RollbackProcedure(
             Cluster cluster, BackupCreator snapshots, Accounts accounts, DeletedAccountTombstones deletedNames) {
         this.cluster = cluster;
@@ -64,8 +68,20 @@ final class RollbackProcedure {
                     ? DestructiveOperationLock.run(cluster, "backup rollback", () -> rollBack(request, file))
                     : rollBack(request, file);
         } catch (ConsoleException failure) {
-            throw hasChanged ? BackupFile.unfinished("rollback", failure) : failure;
+            throw hasChanged ? unfinished(failure) : failure;
         }
+    }
+
+    /** Names the backup of the previous state, because that of a repeated run contains the changes of this one. */
+    private ConsoleException unfinished(ConsoleException cause) {
+        ConsoleException failure = BackupFile.unfinished("rollback", cause);
+        return kept == null
+                ? failure
+                : new ConsoleException(
+                        failure.category(),
+                        failure.getMessage() + ". Keep " + CommandFileResult.name(kept)
+                                + ", which contains the state before this attempt",
+                        cause);
     }
 
     private BackupCommandResult rollBack(ConsoleRequest request, BackupFile file) throws ConsoleException, IOException {
@@ -92,7 +108,6 @@ final class RollbackProcedure {
         if (!loss.isEmpty()) {
             lines.add("the rollback has deleted " + loss.describe());
         }
-        String kept = null;
         if (!preview.isEmpty()) {
             kept = saveCurrentState(request, file, preview.endedOwners(), lines);
             freeNames(preview);
@@ -158,15 +173,15 @@ final class RollbackProcedure {
                 .write(out, file.newCipher(snapshots.random()), ended::contains)
                 .missing()
                 .size();
-        String kept = out.finish();
-        lines.add("the previous state is in " + CommandFileResult.name(kept)
+        String saved = out.finish();
+        lines.add("the previous state is in " + CommandFileResult.name(saved)
                 + ", with the same passphrase; to undo the rollback, run \"backup rollback\" with that file");
         if (unreadable > 0) {
             lines.add("that file lacks "
                     + DataLoss.of(unreadable, "item", "items").describe()
                     + " that could not be read; \"backup check\" lists what is missing");
         }
-        return kept;
+        return saved;
     }
 
     /**

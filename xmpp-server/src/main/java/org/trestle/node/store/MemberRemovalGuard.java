@@ -3,7 +3,6 @@ package org.trestle.node.store;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -11,6 +10,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.LatestStoreWritePosition;
@@ -113,11 +113,9 @@ public final class MemberRemovalGuard implements Membership {
         if (store.head() == null) {
             return CompletableFuture.completedFuture(null);
         }
-        Set<NodeId> differing = verify(leaving, force, progress);
-        if (!differing.isEmpty()) {
-            String risk =
-                    "the store of this node differs from the copy on " + MemberReplicaHealth.names(cluster, differing)
-                            + ", so the member that leaves may have records that the others lack";
+        String doubt = verify(leaving, force, progress);
+        if (doubt != null) {
+            String risk = doubt + ", so the member that leaves may have records that the others lack";
             if (!force) {
                 return CompletableFuture.failedFuture(new MembershipException(
                         risk + ". Follow \"xmpp alarms\" to repair the copies, or repeat the command with --force"));
@@ -159,24 +157,26 @@ public final class MemberRemovalGuard implements Membership {
     }
 
     /**
-     * Verifies the copies, so that the health that the members report next is current. Returns the members whose copies
-     * differ. Forcing the removal of a member that is down skips this, because its result could not change the outcome.
+     * Verifies the copies, so that the health that the members report next is current. Returns why they may differ,
+     * or null if they do not. Forcing the removal of a member that is down skips this, because its result could not change the outcome.
      */
-    private Set<NodeId> verify(NodeId leaving, boolean force, Consumer<String> progress) {
+    private @Nullable String verify(NodeId leaving, boolean force, Consumer<String> progress) {
         List<ClusterStatus.Peer> peers = cluster.status().peers();
         if (!cluster.serving()
                 || peers.size() == 1
                 || peers.stream().noneMatch(peer -> peer.id().equals(leaving))
                 || (force && !isUp(leaving))
                 || !store.health().isComplete()) {
-            return Set.of();
+            return null;
         }
         try {
             StoreVerification result = new StoreVerifier(store).verify(progress);
-            return result.damage() == null ? result.differing() : Set.of();
+            return result.damage() != null || result.differing().isEmpty()
+                    ? null
+                    : "the store of this node differs from the copy on "
+                            + MemberReplicaHealth.names(cluster, result.differing());
         } catch (ConsoleException failure) {
-            progress.accept("WARNING: the store could not be verified: " + failure.getMessage());
-            return Set.of();
+            return "the store could not be verified (" + failure.getMessage() + ")";
         }
     }
 

@@ -30,6 +30,7 @@ import org.trestle.store.codec.StoreEncoder;
 import org.trestle.store.postgres.PostgresSettings;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.replica.StoreLimits;
+import org.trestle.store.replica.StoreVerification;
 import org.trestle.store.sqlite.ArchiveExporter;
 import org.trestle.store.sqlite.StorageUsageTotals;
 
@@ -65,7 +66,15 @@ public final class StoreBackup implements BackupSection {
 
     @Override
     public List<String> save(Selection selection, EntryWriter out) throws IOException, ConsoleException {
-        new StoreVerifier(store).requireWhole();
+        StoreVerification verification = new StoreVerifier(store).verify(step -> {});
+        if (verification.damage() != null) {
+            // The other data must still be saved if there is no better node for the backup.
+            if (await(MemberReplicaHealth.survey(cluster, store)).stream().anyMatch(MemberReplicaHealth::isComplete)) {
+                throw StoreVerifier.damaged(verification.damage());
+            }
+            return List.of("all archives and profiles, because the store is damaged (" + verification.damage()
+                    + ") and no reachable member has a complete copy; \"xmpp alarms\" shows how to salvage it");
+        }
         Predicate<String> isSaved = selection.isSaved();
         for (List<String> owners = keyOwners(""); !owners.isEmpty(); owners = keyOwners(last(owners))) {
             for (String owner : owners) {
@@ -79,7 +88,11 @@ public final class StoreBackup implements BackupSection {
         } else {
             saveArchivesInWriteOrder(isSaved, out);
         }
-        return List.of();
+        return verification.deficit() == 0
+                ? List.of()
+                : List.of(
+                        DataLoss.of(verification.deficit(), "record", "records").describe()
+                                + " of archives and profiles that only another member has; take a backup there too");
     }
 
     private boolean usesDatabase() {

@@ -39,24 +39,17 @@ final class StoreVerifier {
     StoreVerification requireUndamaged(Consumer<String> progress) throws ConsoleException {
         StoreVerification result = verify(progress);
         if (result.damage() != null) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "this node's store is damaged (" + result.damage()
-                            + "). The node rebuilds it if another member has a complete copy;"
-                            + " \"xmpp store status\" shows the progress, and \"xmpp alarms\" what to do otherwise");
+            throw damaged(result.damage());
         }
         return result;
     }
 
-    /** Fails unless this node's store is intact and has every record that another member has, as a backup requires. */
-    void requireWhole() throws ConsoleException {
-        long deficit = requireUndamaged(step -> {}).deficit();
-        if (deficit > 0) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "this node's store lacks " + deficit + " records that another member has. Run the command on that"
-                            + " member; \"xmpp store status\" shows the copies");
-        }
+    static ConsoleException damaged(String damage) {
+        return new ConsoleException(
+                ErrorCategory.CONFLICT,
+                "this node's store is damaged (" + damage
+                        + "). The node rebuilds it if another member has a complete copy;"
+                        + " \"xmpp store status\" shows the progress, and \"xmpp alarms\" what to do otherwise");
     }
 
     StoreVerification compareCounters() throws ConsoleException {

@@ -17,6 +17,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.trestle.node.alarm.Alarm;
+import org.trestle.node.subsystem.BackupSection;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.shell.ConsoleException;
@@ -88,7 +89,8 @@ final class StoreRepairTest extends StoreFixture {
                 new StoreAlarms("node0", store(0))
                         .now().stream().map(Alarm::type).toList());
         assertRefused("would permanently delete 2 records that another member lacks", () -> rebuild(0, PLAIN));
-        assertRefused("lacks 2 records", () -> backUp(1));
+        assertEquals(List.of(), missingFromBackup(0));
+        assertTrue(missingFromBackup(1).get(0).startsWith("2 records of archives and profiles that only another"));
 
         rebuild(1, PLAIN);
         awaitComplete(1);
@@ -99,9 +101,10 @@ final class StoreRepairTest extends StoreFixture {
         assertEquals(List.of(), new StoreAlarms("node0", store(0)).now());
     }
 
-    private boolean backUp(int node) throws ConsoleException {
-        new StoreVerifier(store(node)).requireWhole();
-        return true;
+    private List<String> missingFromBackup(int node) throws ConsoleException, IOException {
+        BackupSection.Selection everything =
+                new BackupSection.Selection(cluster.node(node).tables.image(), owner -> true, owner -> false);
+        return new StoreBackup(cluster.node(node).cluster, store(node)).save(everything, entry -> {});
     }
 
     @Test
@@ -120,12 +123,12 @@ final class StoreRepairTest extends StoreFixture {
     }
 
     @Test
-    void aDamagedCopyFailsTheVerificationAndTheBackup() throws Exception {
+    void aDamagedOnlyCopyFailsTheVerificationAndIsMissingFromTheBackup() throws Exception {
         fill(1);
         StoreFileEditor.loseRow(cluster.node(0), "records");
 
         assertRefused("is damaged (record 3 is missing)", () -> repair(0).verify(PLAIN));
-        assertRefused("is damaged", () -> backUp(0));
+        assertTrue(missingFromBackup(0).get(0).startsWith("all archives and profiles, because the store is damaged"));
     }
 
     @Test

@@ -182,8 +182,10 @@ public final class BackupScheduler implements AutoCloseable {
                     schedule,
                     now -> (complete ? now.withGood(started, name, node.nodeName()) : now)
                             .dueAt(schedule.nextAfter(node.timers().now()), shortened(problem)));
-            // Incomplete backups never displace the latest complete one.
-            int deleted = series.prune(schedule.keep(), name, complete ? name : state.goodName());
+            // Incomplete backups never displace the latest complete one, nor the one that a rollback still needs.
+            int deleted = node.creator().isRestoring()
+                    ? 0
+                    : series.prune(schedule.keep(), name, complete ? name : state.goodName());
             return written.result(
                     destination.locate(name),
                     "it was read back and is intact; deleted " + deleted
