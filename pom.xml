@@ -42,6 +42,7 @@
     <helm.version>0.0.15</helm.version>
     <jackson.version>2.23.1</jackson.version>
     <jose4j.version>0.9.7</jose4j.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jline.version>4.7.1</jline.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -71,6 +72,9 @@
     <cyclonedx.plugin.version>2.9.3</cyclonedx.plugin.version>
     <surefire.plugin.version>3.6.1</surefire.plugin.version>
 
+    <it.excludedGroups>extended</it.excludedGroups>
+    <!-- The coverage profile replaces this with the options of its agent. -->
+    <trestle.agent/>
     <!-- The Atomix serializer uses reflection on these two packages. The distribution opens them too. -->
     <trestle.opens>--add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED</trestle.opens>
   </properties>
@@ -594,7 +598,7 @@
         <version>${surefire.plugin.version}</version>
         <configuration>
           <!-- Test JVMs are too short-lived to repay the work of the optimizing compiler. -->
-          <argLine>${trestle.opens} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
+          <argLine>@{trestle.agent} ${trestle.opens} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
         <executions>
@@ -639,4 +643,69 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- The quick tier: mvn -B test -Pquick. It omits the linter and the test classes that take several seconds. -->
+    <profile>
+      <id>quick</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.self="override">
+                <arg>-XDstringConcat=inline</arg>
+              </compilerArgs>
+              <proc>none</proc>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <excludesFile>${maven.multiModuleProjectDirectory}/.ci/slow-tests</excludesFile>
+            </configuration>
+            <executions>
+              <execution>
+                <id>ipv6</id>
+                <phase>none</phase>
+              </execution>
+              <execution>
+                <id>fuzz-corpus</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Records the coverage of the tests within one process in target/jacoco.exec; deploy/coverage prints it. -->
+    <profile>
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>${jacoco.version}</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+                <configuration>
+                  <propertyName>trestle.agent</propertyName>
+                  <destFile>${maven.multiModuleProjectDirectory}/target/jacoco.exec</destFile>
+                  <includes>
+                    <include>org.trestle.*</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

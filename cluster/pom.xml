@@ -90,6 +90,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <forkCount>7</forkCount>
+          <excludedGroups>${it.excludedGroups}</excludedGroups>
           <argLine>${trestle.opens} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
         </configuration>
         <executions>

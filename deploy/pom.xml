@@ -17,7 +17,6 @@
     <jmods/>
     <!-- The number of integration test classes that run at a time, and the JUnit tag of the long campaigns, which run only on request. -->
     <it.forks>3</it.forks>
-    <it.excludedGroups>extended</it.excludedGroups>
   </properties>
 
   <dependencies>
@@ -289,7 +288,7 @@
         </configuration>
         <executions>
           <!-- Chromium aborts its requests when an address of its host changes, as happens when a test attaches a network of
-               namespaces. The tests with a browser in the host's namespace therefore run apart from the others. -->
+               namespaces. Media also stalls on a busy host. The tests with a browser therefore run apart from the others. -->
           <execution>
             <id>browser</id>
             <goals>
@@ -298,6 +297,7 @@
             </goals>
             <configuration>
               <groups>browser</groups>
+              <excludedGroups>${it.excludedGroups}</excludedGroups>
               <!-- Several browsers starve each other on two cores, and take longer than one after another. -->
               <forkCount>1</forkCount>
               <summaryFile>${project.build.directory}/failsafe-reports/failsafe-summary-browser.xml</summaryFile>

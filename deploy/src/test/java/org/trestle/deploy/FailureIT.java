@@ -18,6 +18,7 @@ import org.jivesoftware.smack.roster.packet.RosterPacket;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
@@ -215,6 +216,7 @@ final class FailureIT {
     }
 
     @Test
+    @Tag("extended")
     void aNodeWithoutAMajorityFencesItselfWithinItsLease() throws Exception {
         NodeProcess isolated = cluster.leader();
         List<NodeProcess> others =

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Timeout;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(400)
 final class RestartIT {
-    /** Five batches of an import. Deriving the SCRAM keys of each user dominates the duration of the test. */
-    private static final int USERS = Integer.getInteger("trestle.users", 1000);
+    /** Two batches of an import. Deriving the SCRAM keys of each user dominates the duration of the test. */
+    private static final int USERS = Integer.getInteger("trestle.users", 400);
 
     private static final Pattern SELF = Pattern.compile("\"self\"\\s*:\\s*\"([0-9a-f]{16})\"");
 

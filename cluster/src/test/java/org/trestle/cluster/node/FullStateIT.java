@@ -12,11 +12,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.sim.ClassPath;
 
 /** With a small heap, every node can hold a state of the maximum size, load it, and transfer it to a joining node. */
+@Tag("extended")
 final class FullStateIT {
     @TempDir
     Path data;

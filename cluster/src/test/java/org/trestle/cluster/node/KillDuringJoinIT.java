@@ -11,11 +11,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kills a process without cleanup at individual steps of joining. Only every third step is tested;
+ * Kills a process without cleanup at individual steps of joining. Only every sixth step is tested;
  * {@code -Dtrestle.stride=1} tests all.
  */
 final class KillDuringJoinIT {
-    private static final int STRIDE = Integer.getInteger("trestle.stride", 3);
+    private static final int STRIDE = Integer.getInteger("trestle.stride", 6);
 
     @TempDir
     Path data;

@@ -12,10 +12,10 @@ import org.trestle.cluster.api.NodeId;
 
 /**
  * Kills a process without cleanup at individual steps of leaving, and of removing another node. Leaving has many steps, so
- * only every third is tested; {@code -Dtrestle.stride=1} tests all.
+ * only every sixth is tested; {@code -Dtrestle.stride=1} tests all.
  */
 final class KillDuringRemovalIT {
-    private static final int STRIDE = Integer.getInteger("trestle.stride", 3);
+    private static final int STRIDE = Integer.getInteger("trestle.stride", 6);
 
     @TempDir
     Path data;

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,6 +16,7 @@ import org.trestle.deploy.bench.xmpp.LoginAttempt.Outcome;
 
 /** A short form of {@code deploy/bench overload}. It checks safety only, because rates depend on the machine. */
 @Timeout(300)
+@Tag("extended")
 final class OverloadIT {
     @TempDir
     Path scratch;
