@@ -229,6 +229,15 @@ final class DialoguesTest {
                 Files.writeString(data.resolve("old.xml"), export);
                 Files.writeString(data.resolve("cut.xml"), export.substring(0, 100));
             }
+            case "an export banned.xml, in which eve is banned and the ban of fay was lifted" ->
+                Files.writeString(data.resolve("banned.xml"), """
+                        <server-data xmlns='urn:xmpp:pie:0'><host jid='example.com'>
+                        <user name='eve' password='secret'><query xmlns='jabber:iq:private'>
+                        <banned xmlns='jabber:ejabberd:banned'><reason>spam</reason></banned></query></user>
+                        <user name='fay' password='secret'><query xmlns='jabber:iq:private'>
+                        <banned xmlns='jabber:ejabberd:banned'/></query></user>
+                        </host></server-data>
+                        """);
             case "alone" -> node.status = TestClusterStatuses.alone();
             case "a passphrase in a file" -> Files.writeString(data.resolve("passphrase"), "correct horse\n");
             case "a file contacts.csv" ->

@@ -47,6 +47,9 @@ final class Importer implements ImportSink, AutoCloseable {
             "pubsub#notify_retract",
             "pubsub#title");
 
+    /** ejabberd records the ban of an account in that account's private XML. */
+    private static final String EJABBERD_BAN = "jabber:ejabberd:banned";
+
     private final MigrationDependencies services;
     private final MigrationReport report;
     private final boolean dryRun;
@@ -193,7 +196,17 @@ final class Importer implements ImportSink, AutoCloseable {
 
     @Override
     public void privateXml(BareJid account, Element element) throws ConsoleException {
-        add(account, MigratedRecordType.PRIVATE_XML, element);
+        if (!element.namespace().equals(EJABBERD_BAN)) {
+            add(account, MigratedRecordType.PRIVATE_XML, element);
+        } else if (!element.children().isEmpty() && exists(account)) {
+            // The record is not stored, because it may contain the password. Lifting a ban leaves an empty element.
+            if (!dryRun) {
+                Await.done(services.accounts().enable(account.toString(), false), Await.CHANGE_TIMEOUT);
+            }
+            skipped(
+                    "the details of the ban of " + account,
+                    "the account " + (dryRun ? "would be" : "is") + " disabled instead");
+        }
     }
 
     @Override

@@ -26,6 +26,7 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.node.migration.source.DamagedInputException;
@@ -152,6 +153,23 @@ final class ImportFormatsTest {
     void aByteOrderMarkAndWindowsLineEndingsChangeNothing() throws Exception {
         putAllFormats(text -> "\uFEFF" + text.replace("\n", "\r\n") + "\r\n");
         assertAllFormatsAreRead();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "visitor, anyone",
+        "participant, participants",
+        "moderator, moderators",
+        "none, none",
+        "affiliated, none"
+    })
+    void aRoomOfProsodyAllowsNoMorePrivateMessagesThanBefore(String before, String after) throws Exception {
+        put(
+                "prosody/rooms%2eexample%2ecom/config/board.dat",
+                "return { _data = { persistent = true; allow_pm = '" + before + "' } };");
+        read("prosody");
+        ImportedRoom room = (ImportedRoom) records.get(records.size() - 1);
+        assertEquals(after, room.privacy().privateMessages());
     }
 
     /** A large import commits in the order of reading, and a vCard without a photo removes the avatar. */

@@ -225,13 +225,33 @@ final class ProsodyRecords {
         sink.room(new ImportedRoom(
                 address,
                 config,
-                new RoomPrivacySettings("anyone", roles, List.of()),
+                new RoomPrivacySettings(privateMessages(address, data), roles, List.of()),
                 data.get("archiving").flagOr(true),
                 affiliations,
                 nicknames,
                 data.get("subject").textOr(""),
                 nickname(data.get("subject_from").textOr("")),
                 null));
+    }
+
+    /** Returns who may send private messages. A restriction without an equivalent becomes a stricter one. */
+    private String privateMessages(BareJid room, LuaOrErlangValue data) {
+        String senders = data.get("allow_pm").textOr("visitor");
+        String allowed = switch (senders) {
+            case "visitor", "everyone" -> "anyone";
+            case "participant", "participants" -> "participants";
+            case "moderator", "moderators" -> "moderators";
+            case "none" -> "none";
+            default -> {
+                sink.skipped(
+                        "allow_pm = " + senders + " of " + room, "it has no equivalent, so nobody may write privately");
+                yield "none";
+            }
+        };
+        if (!allowed.equals("anyone") && data.get("allow_modpm").flagOr(false)) {
+            sink.skipped("allow_modpm of " + room, "private messages to moderators are restricted like all others");
+        }
+        return allowed;
     }
 
     private static String nickname(String occupant) {
