@@ -97,6 +97,12 @@ public interface NodeBus {
     }
 
     /**
+     * Asks the other nodes to acknowledge the calling event loop's frames now, instead of with their next periodic
+     * acknowledgement. This only shortens the wait of {@link #onAcknowledged}.
+     */
+    default void requestAcknowledgements() {}
+
+    /**
      * Passes the frames that the calling event loop sent to lost nodes to the {@link #onReturned} handler immediately,
      * so that the loop's next frames cannot overtake them. Without this call, they are returned shortly afterwards.
      */

@@ -137,4 +137,17 @@ public interface Tables {
     default CompletionStage<Void> awaitAppliedEverywhere(Predicate<NodeId> evenIfSlow) {
         return awaitAppliedEverywhere();
     }
+
+    /** Like {@link #awaitAppliedEverywhere(Predicate)}, but waits only for the entries up to {@code index}. */
+    default CompletionStage<Void> awaitAppliedEverywhere(long index, Predicate<NodeId> evenIfSlow) {
+        return awaitAppliedEverywhere(evenIfSlow);
+    }
+
+    /**
+     * Returns the result of a commit, but keeps waiting if the commit times out after it was sent. A failure then means
+     * that nothing was written, unless this node's log was closed. The wait lasts as long as the node has no quorum.
+     */
+    default CompletionStage<Outcome> awaitOutcome(CompletionStage<Outcome> commit) {
+        return commit;
+    }
 }

@@ -1,6 +1,7 @@
 package org.trestle.cluster.bus;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
@@ -206,6 +207,17 @@ final class EventLoopFrameSender {
         } else {
             awaited.add(new Awaited(numbers, !toReturn.isEmpty(), task));
             scheduleCheck();
+        }
+    }
+
+    void requestAcknowledgements() {
+        for (OutgoingFrames link : links.values()) {
+            if (!link.isEmpty() && !link.isWaiting()) {
+                ByteBuf request = ByteBufAllocator.DEFAULT.buffer(FrameHeader.LENGTH);
+                new FrameHeader(link.sender(), link.receiver(), lane, FrameHeader.ACK_REQUEST, true).write(request);
+                bus.writeToLink(link.node(), request);
+                bus.flush(link.node());
+            }
         }
     }
 

@@ -15,6 +15,12 @@ record FrameHeader(long sender, long receiver, int lane, long number, boolean ur
     static final int LENGTH = 3 * Long.BYTES;
 
     /**
+     * The number of an empty, urgent frame that only asks for an acknowledgement. Frames are numbered from 1, so every
+     * release treats it as a duplicate, which it acknowledges and discards.
+     */
+    static final long ACK_REQUEST = 0;
+
+    /**
      * A flag in the {@code lane} field that marks an acknowledgement as "processed" instead of "received". A frame is
      * acknowledged twice. The first acknowledgement says that it has arrived. The second has this flag, and says that
      * the frames which the receiver sent as a result have been acknowledged too. Older releases ignore a flagged

@@ -186,6 +186,16 @@ public final class PeerTransportNodeBus implements NodeBus {
         }
     }
 
+    @Override
+    public void requestAcknowledgements() {
+        EventLoopFrameSender sender = sender();
+        if (sender.loop().inEventLoop()) {
+            sender.requestAcknowledgements();
+        } else {
+            sender.loop().execute(sender::requestAcknowledgements);
+        }
+    }
+
     /**
      * Runs {@code task} once other nodes have acknowledged the frames of all event loops, whereas
      * {@link #onAcknowledged} covers only one loop. The wait includes frames that are sent in reaction to the frames
@@ -322,7 +332,7 @@ public final class PeerTransportNodeBus implements NodeBus {
             }
         } else if (incoming(from).receive(tag, frame, to)) {
             received.increment();
-        } else {
+        } else if (tag.number() != FrameHeader.ACK_REQUEST) {
             repeated.increment();
         }
     }

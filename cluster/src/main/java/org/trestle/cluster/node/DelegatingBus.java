@@ -93,6 +93,14 @@ final class DelegatingBus implements NodeBus {
     }
 
     @Override
+    public void requestAcknowledgements() {
+        NodeBus bus = current;
+        if (bus != null) {
+            bus.requestAcknowledgements();
+        }
+    }
+
+    @Override
     public void returnFramesNow() {
         NodeBus bus = current;
         if (bus != null) {

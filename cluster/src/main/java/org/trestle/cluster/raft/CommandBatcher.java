@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.CommandInFlightException;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.time.Timers;
 
@@ -34,11 +35,19 @@ final class CommandBatcher {
         final byte[] command;
         final long deadline;
         final CompletableFuture<byte[]> result = new CompletableFuture<>();
+        /** Receives the result of a command that has timed out after it was sent. Set under the lock. */
+        @Nullable
+        CompletableFuture<byte[]> lateResult;
 
         PendingCommand(CommandBatch.Kind kind, byte[] command, long deadline) {
             this.kind = kind;
             this.command = command;
             this.deadline = deadline;
+        }
+
+        /** Returns the future that the caller still waits for. The command must have left {@link #sent}. */
+        CompletableFuture<byte[]> awaited() {
+            return lateResult == null ? result : lateResult;
         }
 
         int cost() {
@@ -171,8 +180,9 @@ final class CommandBatcher {
             queue.clear();
             sent.clear();
         }
-        left.forEach(waiting -> waiting.result.completeExceptionally(new ClusterUnavailableException(
-                "this node's log was closed; the command may have taken effect or not")));
+        left.forEach(waiting -> waiting.awaited()
+                .completeExceptionally(new ClusterUnavailableException(
+                        "this node's log was closed; the command may have taken effect or not")));
     }
 
     private void wake() {
@@ -237,10 +247,11 @@ final class CommandBatcher {
             pending.addAndGet(-waiting.cost());
             byte[] outcome = i < results.size() ? results.get(i) : new byte[0];
             if (CommandResultCodec.isFailed(outcome)) {
-                waiting.result.completeExceptionally(
-                        new IllegalStateException("the state machine failed: " + CommandResultCodec.failure(outcome)));
+                waiting.awaited()
+                        .completeExceptionally(new IllegalStateException(
+                                "the state machine failed: " + CommandResultCodec.failure(outcome)));
             } else {
-                waiting.result.complete(CommandResultCodec.body(outcome));
+                waiting.awaited().complete(CommandResultCodec.body(outcome));
             }
         }
     }
@@ -269,14 +280,19 @@ final class CommandBatcher {
             while (!urgent.isEmpty() && now - urgent.element().deadline > 0) {
                 unsent.add(urgent.remove());
             }
-            sent.stream().filter(waiting -> now - waiting.deadline > 0).forEach(unknown::add);
+            for (PendingCommand waiting : sent) {
+                if (waiting.lateResult == null && now - waiting.deadline > 0) {
+                    waiting.lateResult = new CompletableFuture<>();
+                    unknown.add(waiting);
+                }
+            }
             sweeping = !queue.isEmpty() || !urgent.isEmpty() || !sent.isEmpty();
             more = sweeping;
         }
         // Fail the commands that were already sent first, and the unsent commands afterwards. Callers retry in the
         // order of the failures, so the retries keep the original order of the commands.
-        unknown.forEach(waiting -> waiting.result.completeExceptionally(new ClusterUnavailableException(
-                "no quorum of the cluster answered in time; the command may have taken effect or not")));
+        unknown.forEach(
+                waiting -> waiting.result.completeExceptionally(new CommandInFlightException(waiting.awaited())));
         unsent.forEach(waiting -> {
             pending.addAndGet(-waiting.cost());
             waiting.result.completeExceptionally(new ClusterUnavailableException(

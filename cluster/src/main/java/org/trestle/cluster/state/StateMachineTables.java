@@ -11,6 +11,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.CommandInFlightException;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
@@ -103,13 +105,25 @@ public final class StateMachineTables implements Tables {
         if (command instanceof Command.WriteRecords && !state.records().isSupported()) {
             return CommandSubmitter.fail("a member runs a release without a store; nothing was written");
         }
-        return submission.submit(command).thenCompose(reply -> switch (reply.status()) {
+        return submission.submit(command).thenCompose(StateMachineTables::outcome);
+    }
+
+    @Override
+    public CompletionStage<Outcome> awaitOutcome(CompletionStage<Outcome> commit) {
+        return commit.exceptionallyCompose(failure -> FailureCauses.cause(failure)
+                        instanceof CommandInFlightException inFlight
+                ? inFlight.result().thenApply(StateMachineResult::decode).thenCompose(StateMachineTables::outcome)
+                : commit);
+    }
+
+    private static CompletionStage<Outcome> outcome(StateMachineResult reply) {
+        return switch (reply.status()) {
             case APPLIED -> done(new Outcome(true, null, reply.index()));
             case CONFLICT -> done(new Outcome(false, reply.detail(), reply.index()));
             case DEPOSED -> CommandSubmitter.fail("the cluster has declared this node lost; nothing was written");
             case FULL -> CommandSubmitter.full(reply);
             default -> CommandSubmitter.fail("the cluster refused the change, nothing was written: " + reply.detail());
-        });
+        };
     }
 
     @Override
@@ -204,5 +218,10 @@ public final class StateMachineTables implements Tables {
     @Override
     public CompletionStage<Void> awaitAppliedEverywhere(Predicate<NodeId> evenIfSlow) {
         return others.awaitAppliedEverywhere(state.appliedIndex(), evenIfSlow);
+    }
+
+    @Override
+    public CompletionStage<Void> awaitAppliedEverywhere(long index, Predicate<NodeId> evenIfSlow) {
+        return others.awaitAppliedEverywhere(index, evenIfSlow);
     }
 }

@@ -342,6 +342,19 @@ final class PeerTransportNodeBusTest {
     }
 
     @Test
+    void aRequestedAcknowledgementDoesNotWaitForTheInterval() {
+        List<String> done = new ArrayList<>();
+        a.bus.sendOrQueue(B, number(0));
+        a.bus.onAcknowledged(() -> done.add("acknowledged"));
+        a.bus.requestAcknowledgements();
+        pass((int) IncomingFrames.ACK_INTERVAL.toMillis() / 2);
+        assertEquals(List.of("acknowledged"), done);
+        a.bus.sendOrQueue(B, number(1));
+        pass(300);
+        assertEquals(List.of(0, 1), b.received);
+    }
+
+    @Test
     void aStoppingNodeWaitsForAcknowledgements() {
         network.cut(A, B);
         a.bus.sendOrQueue(B, number(0));

@@ -2,6 +2,7 @@ package org.trestle.cluster.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.CommandInFlightException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogCluster.Node;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
@@ -167,13 +168,13 @@ public abstract class EngineConformance {
             MeasurementReport.note("an isolated leader steps down after", took + " ms");
             LogCluster.submit(others.get(0), "majority-", 20);
             ExecutionException refused = assertThrows(ExecutionException.class, () -> lonely.get(90, TimeUnit.SECONDS));
-            assertTrue(refused.getCause() instanceof ClusterUnavailableException);
+            CommandInFlightException inFlight = assertInstanceOf(CommandInFlightException.class, refused.getCause());
             long silence = nodes.hub.timers().nanos() - leader.log().status().lastQuorumContact();
             assertTrue(silence > 1_500_000_000L, "last quorum contact " + silence / 1_000_000 + " ms ago");
             nodes.hub.heal();
             LogCluster.submit(leader, "healed-", 1);
-            long count = nodes.agree();
-            assertTrue(count == 21 || count == 22, "the refused command may or may not have taken effect: " + count);
+            inFlight.result().toCompletableFuture().get(90, TimeUnit.SECONDS);
+            assertEquals(22, nodes.agree(), "the command that was in flight has taken effect once");
         }
     }
 

@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.CommandInFlightException;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogStatus;
@@ -24,7 +25,10 @@ import org.trestle.cluster.time.Timers;
  */
 public final class OrderedLog implements ReplicatedLog {
     private record Submission(
-            Supplier<CompletionStage<byte[]>> send, CompletableFuture<byte[]> result, Timers.Timer deadline) {}
+            Supplier<CompletionStage<byte[]>> send,
+            CompletableFuture<byte[]> result,
+            CompletableFuture<byte[]> lateResult,
+            Timers.Timer deadline) {}
 
     private final ReplicatedLog log;
     private final Timers timers;
@@ -54,7 +58,8 @@ public final class OrderedLog implements ReplicatedLog {
         if (closed) {
             fail(result);
         } else {
-            into.add(new Submission(send, result, timers.after(timeout, () -> expire(into, result))));
+            into.add(new Submission(
+                    send, result, new CompletableFuture<>(), timers.after(timeout, () -> expire(into, result))));
             thread.execute(this::sendNext);
         }
         return result;
@@ -62,7 +67,7 @@ public final class OrderedLog implements ReplicatedLog {
 
     private void expire(Deque<Submission> of, CompletableFuture<byte[]> result) {
         if (inFlight != null && inFlight.result == result) {
-            fail(result);
+            result.completeExceptionally(new CommandInFlightException(inFlight.lateResult));
         } else {
             failAll(of);
         }
@@ -93,8 +98,10 @@ public final class OrderedLog implements ReplicatedLog {
             thread.execute(this::sendNext);
             if (failure == null) {
                 next.result.complete(result);
+                next.lateResult.complete(result);
             } else {
                 next.result.completeExceptionally(failure);
+                next.lateResult.completeExceptionally(failure);
             }
         });
         long held = heldUntilNanos - timers.nanos();
@@ -151,6 +158,7 @@ public final class OrderedLog implements ReplicatedLog {
         closed = true;
         if (inFlight != null) {
             fail(inFlight.result);
+            fail(inFlight.lateResult);
         }
         failAll(urgent);
         failAll(queue);

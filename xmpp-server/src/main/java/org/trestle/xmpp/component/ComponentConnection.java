@@ -4,9 +4,11 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.EndpointStanzaSequencerAdapter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -30,6 +32,10 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     private final PendingSocketWriteQueue unwritten = new PendingSocketWriteQueue(memory());
     private final DuplicateFilter duplicateFilter = new DuplicateFilter(true);
     private final ComponentStanzaAckCounter sequence;
+    private final SenderStanzaSequencer order =
+            new SenderStanzaSequencer(context().router().paths(), loop(), false);
+    private final SenderStanzaSequencer.Sender inbound = new EndpointStanzaSequencerAdapter(
+            this, stanza -> context().router().route(stanza, this), this::pending);
     private int pings;
 
     /**
@@ -99,7 +105,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             sequence.handleRequest(iq);
         } else {
             sequence.next();
-            context().router().route(addressed, this);
+            order.receive(addressed, inbound);
         }
     }
 
@@ -114,17 +120,29 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     }
 
     @Override
+    protected SenderStanzaSequencer order() {
+        return order;
+    }
+
+    @Override
     public String sequenceId() {
-        return sequence.name();
+        SenderStanzaSequencer.StreamPosition deferred = order.deferredPosition();
+        return deferred == null ? sequence.name() : deferred.sequenceId();
     }
 
     @Override
     public void deferAckUntil(CompletionStage<?> written) {
-        sequence.deferAckUntil(written);
+        if (!order.track(written)) {
+            sequence.deferAckUntil(written);
+        }
     }
 
     @Override
     public int sequenceNumber() {
+        SenderStanzaSequencer.StreamPosition deferred = order.deferredPosition();
+        if (deferred != null) {
+            return deferred.sequenceNumber();
+        }
         return context().replication().hasStandby() ? sequence.number() : 0;
     }
 
@@ -221,7 +239,8 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             components.delivery().componentDisconnected(domain.domain());
         }
         finish();
-        components.removeClosed(this);
+        // Removing the connection withdraws the component's presence, which must not overtake its last stanzas.
+        order.whenIdle(() -> components.removeClosed(this));
     }
 
     @Override

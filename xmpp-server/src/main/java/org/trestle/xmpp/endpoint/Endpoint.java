@@ -305,12 +305,12 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
 
     // The methods below support subclasses in handling stanzas from the peer.
 
-    /**
-     * Returns the object that keeps the peer's stanzas in order when some are archived through the Raft log and others
-     * are routed directly. Returns null if the endpoint has none.
-     */
-    public @Nullable SenderStanzaSequencer order() {
-        return null;
+    /** Returns the object that keeps the peer's stanzas in order. */
+    protected abstract SenderStanzaSequencer order();
+
+    /** Like {@link #deferAckUntil}, for a stanza that is already queued in order, so that later ones need not wait. */
+    public final void deferOnlyAckUntil(CompletionStage<?> forwarded) {
+        order().withoutWaiting(() -> deferAckUntil(forwarded));
     }
 
     /**
@@ -375,6 +375,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
 
     /** Disconnects a peer that is not reading or not responding. Called about once a second. */
     public final void tick() {
+        order().tick();
         if (!isOpen()) {
             return;
         }

@@ -1,42 +1,36 @@
 package org.trestle.xmpp.endpoint;
 
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.trestle.xmpp.endpoint.order.DeliveryPaths;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
+import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
  * Adapts an endpoint to {@link SenderStanzaSequencer}, which delays received stanzas where necessary to keep them in
- * order.
- *
- * <p>When a delayed stanza is finally handled, {@link SenderStanzaSequencer#current} returns it. The endpoint must then
- * report the sequence number of that stanza, not of the last one received. It must also forward calls of
- * {@link Endpoint#deferAckUntil} to that stanza.
+ * order. The endpoint must pass the calls of {@link Endpoint#deferAckUntil} to {@link SenderStanzaSequencer#track}, and
+ * must report {@link SenderStanzaSequencer#deferredPosition} while a delayed stanza is being handled.
  *
  * @param handler handles a stanza once it can no longer overtake an earlier one
+ * @param limiter limits the delayed stanzas, as {@link Endpoint#pending} does
  */
-public record EndpointStanzaSequencerAdapter(Endpoint endpoint, Consumer<Stanza> handler)
+public record EndpointStanzaSequencerAdapter(
+        Endpoint endpoint, Consumer<Stanza> handler, BiConsumer<Stanza, CompletionStage<?>> limiter)
         implements SenderStanzaSequencer.Sender {
     @Override
-    public DeliveryPaths paths() {
-        return endpoint.context().router().paths();
+    public Jid addressOf(Stanza stanza) {
+        Jid from = stanza.from();
+        // A client may omit its resource, which the server adds later.
+        return from == null || endpoint.address() instanceof FullJid ? endpoint.address() : from;
     }
 
     @Override
-    public boolean usesLog(Message message) {
-        Jid from = message.from();
-        return paths().usesLog(message, from == null ? endpoint.address() : from, endpoint.priority());
-    }
-
-    @Override
-    public boolean isServedLocally(Jid to) {
-        Jid own = endpoint.address();
-        return to.resource() == null
-                && to.domain().equals(own.domain())
-                && (to.local() == null || to.local().equals(own.local()));
+    public Priority priority() {
+        return endpoint.priority();
     }
 
     @Override
@@ -45,19 +39,9 @@ public record EndpointStanzaSequencerAdapter(Endpoint endpoint, Consumer<Stanza>
     }
 
     @Override
-    public int defer(Stanza stanza, CompletionStage<?> handled) {
+    public StreamPosition defer(Stanza stanza, CompletionStage<?> handled) {
         endpoint.deferAckUntil(handled);
-        endpoint.pending(stanza, handled);
-        return endpoint.sequenceNumber();
-    }
-
-    @Override
-    public long nanos() {
-        return endpoint.context().nanos();
-    }
-
-    @Override
-    public void execute(Runnable task) {
-        endpoint.runLater(task);
+        limiter.accept(stanza, handled);
+        return new StreamPosition(endpoint.sequenceId(), endpoint.sequenceNumber(), endpoint.mayBeResending());
     }
 }

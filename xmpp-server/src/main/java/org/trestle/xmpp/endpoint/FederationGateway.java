@@ -67,6 +67,11 @@ public interface FederationGateway {
     @Nullable
     StanzaError send(Stanza stanza, @Nullable StanzaSource source, StanzaOrigin origin);
 
+    /** Runs a task on the event loop that forwards stanzas, after those that the caller has passed to {@link #send}. */
+    default void afterSent(Runnable task) {
+        task.run();
+    }
+
     /**
      * Queues a stanza from the replicated log for another server. Every node calls this method for the same log entry,
      * but only one node sends the stanza. Must be called on the thread that applies the log.

@@ -51,17 +51,19 @@ public interface ResumptionHooks {
 
     /**
      * Defers the acknowledgement of the inbound stanza being handled until {@code written} completes. A failure also
-     * counts as completion, because the peer then receives an error. Runs on the endpoint's event loop.
+     * counts as completion, because the peer then receives an error. If the stanza is a change, the peer's later
+     * stanzas wait for {@code written} too. Runs on the endpoint's event loop.
      */
     default void deferAckUntil(CompletionStage<?> written) {}
 
     /**
      * Commits a change that the peer has requested. Features must use this method instead of {@link Tables#commit},
      * also for retries. It fails once the session has failed over to another node, so a late change cannot be applied
-     * after the peer's newer requests. Thread-safe.
+     * after the peer's newer requests. It does not fail while the change may still take effect, so the peer can safely
+     * be told to try again. Thread-safe.
      */
     default CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
-        return tables.commit(change);
+        return tables.awaitOutcome(tables.commit(change));
     }
 
     /**

@@ -35,9 +35,6 @@ public interface StanzaRouter {
      */
     boolean routeWhenServing(Message message);
 
-    /**
-     * Returns the operations that keep a sender's stanzas in order when archived messages are delivered through the
-     * replicated log and other stanzas directly.
-     */
+    /** Returns the operations that keep a sender's stanzas in order on their different paths. */
     DeliveryPaths paths();
 }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.order.StanzaPath;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
 import org.trestle.xmpp.stanza.Stanza;
@@ -38,5 +39,15 @@ final class DomainServiceRegistry implements ServiceDomainStanzaHandler {
     @Override
     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
         of(to.domain()).handle(stanza, to, source);
+    }
+
+    @Override
+    public StanzaPath pathOf(Stanza stanza, Jid to) {
+        return of(to.domain()).pathOf(stanza, to);
+    }
+
+    @Override
+    public List<Jid> realAddressesOf(Jid address) {
+        return of(address.domain()).realAddressesOf(address);
     }
 }

@@ -1,10 +1,12 @@
 package org.trestle.xmpp.feature;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.HandlerPolicy;
 import org.trestle.cluster.budget.PrincipalClass;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.order.StanzaPath;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
 import org.trestle.xmpp.stanza.Presence;
@@ -35,5 +37,15 @@ record GuardedService(ServiceDomainStanzaHandler service, HandlerPolicy policy, 
         if (error != null) {
             router.route(error, null);
         }
+    }
+
+    @Override
+    public StanzaPath pathOf(Stanza stanza, Jid to) {
+        return service.pathOf(stanza, to);
+    }
+
+    @Override
+    public List<Jid> realAddressesOf(Jid address) {
+        return service.realAddressesOf(address);
     }
 }

@@ -3,7 +3,6 @@ package org.trestle.xmpp.feature;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
@@ -45,34 +44,11 @@ final class IqDispatcher {
         IqHandler handler = handlers.get(new Key(iq.type(), child.name(), child.namespace(), scope));
         if (handler == null) {
             request(iq, child, requester).refuse(StanzaError.of(Condition.SERVICE_UNAVAILABLE));
-        } else if (scope == IqHandlerScope.ACCOUNT && iq.type() == Iq.Type.SET && requester != null) {
-            inOrder(handler, iq, child, requester);
+        } else if (scope != IqHandlerScope.SERVER) {
+            request(iq, child, requester).handleInOrder(handler, requester);
         } else {
+            // A request to the server may wait for a peer, such as a call bridge, so it must not block its sender.
             handler.handle(request(iq, child, requester));
-        }
-    }
-
-    /**
-     * Runs the handler of a request that changes the sender's account, and pauses reading from the sender until the
-     * request is answered. The sender's next stanzas may depend on the change, for example on a new block list entry
-     * (RFC 6120 10.1).
-     */
-    private void inOrder(IqHandler handler, Iq iq, Element child, StanzaSource requester) {
-        CompletableFuture<Void> answered = new CompletableFuture<>();
-        IqRequest request = request(iq, child, requester);
-        handler.handle(new IqRequest(iq, child, reply -> {
-            answered.complete(null);
-            requester.resumeReading(answered);
-            request.reply().accept(reply);
-        }));
-        if (!answered.isDone()) {
-            if (requester instanceof Endpoint endpoint) {
-                endpoint.onLoop(() -> endpoint.pending(iq, answered));
-            }
-            // Pause reading from the requester until the request is answered. Another thread may answer at this very
-            // moment. That is safe: its call to resumeReading runs as a later task on this event loop, after this
-            // pause.
-            requester.pauseReading(answered);
         }
     }
 

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.route;
 
 import io.netty.buffer.ByteBuf;
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -108,6 +109,7 @@ public final class Router implements StanzaRouter {
                 dependencies.cluster().bus(),
                 dependencies.memory(),
                 dependencies.endpoints()::isExpected,
+                this::realAddressesOf,
                 new FailoverBuffer.Listener() {
                     @Override
                     public void deliver(Binding to, RecipientSelectionMode recipient, Envelope envelope) {
@@ -139,11 +141,25 @@ public final class Router implements StanzaRouter {
         logDispatcher = new CommittedMessageDispatcher(
                 dependencies, link, bounces, failover, meters, hooks.beforeLogDelivery());
         hooks.logRouter(new CommittedMessageRouter(directory, hooks, logDispatcher));
-        paths = new ClusterDeliveryPaths(dependencies.cluster(), hooks);
+        paths = new ClusterDeliveryPaths(
+                dependencies.cluster(),
+                dependencies.delivery(),
+                domainClassifier,
+                this::realAddressesOf,
+                failoverBuffer,
+                services,
+                hooks);
         subscription = directory.listen(presenceTracker);
         bufferSubscription = directory.listen(failoverBuffer);
         bus = dependencies.cluster().bus();
         bus.onReturned(this::handleReturned);
+    }
+
+    /** Returns the addresses for which an address stands, such as the occupants of a room. */
+    private List<Jid> realAddressesOf(Jid address) {
+        return domainClassifier.of(address.domain()) == DomainKind.SERVICE
+                ? services.domains().realAddressesOf(address)
+                : List.of(address);
     }
 
     private void handleReturned(NodeBus.ReturnedFrame returned) {

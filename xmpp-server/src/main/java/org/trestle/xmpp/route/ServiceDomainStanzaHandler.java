@@ -1,8 +1,11 @@
 package org.trestle.xmpp.route;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.order.StanzaPath;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 
 /** A feature that serves domains of its own, such as multi-user chat. */
@@ -31,4 +34,17 @@ public interface ServiceDomainStanzaHandler {
      * server's own stanzas.
      */
     void handle(Stanza stanza, Jid to, @Nullable StanzaSource source);
+
+    /**
+     * Returns the path on which the effects of a stanza would reach their recipients if it were handled now. A service
+     * that delivers stanzas from the replicated log must override this method. Runs on the sender's event loop.
+     */
+    default StanzaPath pathOf(Stanza stanza, Jid to) {
+        return stanza instanceof Iq iq && iq.type() == Iq.Type.SET ? StanzaPath.BROADCAST : StanzaPath.FORWARDED;
+    }
+
+    /** Returns the users for whom an address of this service stands, such as a room's occupants. Thread-safe. */
+    default List<Jid> realAddressesOf(Jid address) {
+        return List.of();
+    }
 }

@@ -9,7 +9,6 @@ import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointStanzaSequencerAdapter;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -47,7 +46,9 @@ public final class ClientSession extends Endpoint {
     private final SessionLifecycle lifecycle;
     private final SessionAttributes attributes = new SessionAttributes();
     private final StreamManagementOperations manager;
-    private final @Nullable SenderStanzaSequencer order;
+    private final SenderStanzaSequencer order;
+    private final SenderStanzaSequencer.Sender inbound =
+            new EndpointStanzaSequencerAdapter(this, this::dispatch, this::pending);
     private @Nullable RebindOrderGuard rebindGuard;
     private int pings;
 
@@ -72,12 +73,7 @@ public final class ClientSession extends Endpoint {
         }
         this.presenceState = new SessionPresence(this, sessions);
         this.manager = sessions.sessionContext().streamManagers().apply(this);
-        // The sequencer keeps the client's stanzas in order, although archived messages go through the Raft log and
-        // other stanzas are routed directly. Anonymous users and guests need no sequencer, because their messages are
-        // never archived.
-        this.order = priority() == Priority.ANONYMOUS
-                ? null
-                : new SenderStanzaSequencer(new EndpointStanzaSequencerAdapter(this, this::dispatch));
+        this.order = new SenderStanzaSequencer(context().router().paths(), loop(), false);
     }
 
     SessionContext sessionContext() {
@@ -181,15 +177,11 @@ public final class ClientSession extends Endpoint {
             return;
         }
         Stanza addressed = stanza.to() == null && !(stanza instanceof Presence) ? stanza.withTo(jid.bareJid()) : stanza;
-        if (order == null) {
-            dispatch(addressed);
-        } else {
-            order.receive(addressed);
-        }
+        order.receive(addressed, inbound);
     }
 
     private void dispatch(Stanza stanza) {
-        if (deferredStanza() != null && willResend()) {
+        if (order.deferredPosition() != null && willResend()) {
             return;
         }
         if (stanza instanceof Presence sent) {
@@ -200,12 +192,8 @@ public final class ClientSession extends Endpoint {
     }
 
     @Override
-    public @Nullable SenderStanzaSequencer order() {
+    protected SenderStanzaSequencer order() {
         return order;
-    }
-
-    private SenderStanzaSequencer.@Nullable DeferredStanza deferredStanza() {
-        return order == null ? null : order.current();
     }
 
     @Override
@@ -225,7 +213,7 @@ public final class ClientSession extends Endpoint {
      */
     @Override
     public int sequenceNumber() {
-        SenderStanzaSequencer.DeferredStanza deferred = deferredStanza();
+        SenderStanzaSequencer.StreamPosition deferred = order.deferredPosition();
         if (deferred != null) {
             return deferred.sequenceNumber();
         }
@@ -307,11 +295,8 @@ public final class ClientSession extends Endpoint {
 
     @Override
     public void deferAckUntil(CompletionStage<?> written) {
-        SenderStanzaSequencer.DeferredStanza deferred = deferredStanza();
-        if (deferred == null) {
+        if (!order.track(written)) {
             manager.inbound().deferAckUntil(written);
-        } else {
-            deferred.deferAckUntil(written);
         }
     }
 
@@ -364,7 +349,8 @@ public final class ClientSession extends Endpoint {
             return CompletableFuture.failedFuture(
                     new ClusterUnavailableException("this node no longer serves the session; nothing was written"));
         }
-        return isResumable() ? tables.commitInEpoch(sessions.node(), change) : tables.commit(change);
+        return tables.awaitOutcome(
+                isResumable() ? tables.commitInEpoch(sessions.node(), change) : tables.commit(change));
     }
 
     @Override
@@ -555,13 +541,9 @@ public final class ClientSession extends Endpoint {
             sessions.unregister(this);
         } else {
             manager.recordFinalCount();
-            if (order == null) {
-                sessions.removeEnded(this);
-            } else {
-                // Removing the session sends its unavailable presence, so wait until the client's last stanzas have
-                // been routed.
-                order.whenIdle(() -> sessions.removeEnded(this));
-            }
+            // Removing the session sends its unavailable presence, so wait until the client's last stanzas have been
+            // routed.
+            order.whenIdle(() -> sessions.removeEnded(this));
         }
         manager.releaseQueue();
     }

@@ -41,10 +41,6 @@ public final class SessionPresence {
     private final Sessions sessions;
     private final Set<Jid> directed = new LinkedHashSet<>(0);
     private @Nullable Presence last;
-    // Presence broadcasts are numbered. The first field is the number of the latest broadcast. The second is the number
-    // of the broadcast that is waiting for its directory update, or 0 if none is waiting.
-    private int lastBroadcastSerial;
-    private int pendingBroadcastSerial;
     private byte[] published = SessionAvailabilityCodec.connected();
     private boolean carbons;
 
@@ -133,25 +129,18 @@ public final class SessionPresence {
                         : SessionAvailabilityCodec.withInterests(
                                 SessionAvailabilityCodec.available(priority), interests()),
                 carbons);
-        if (pendingBroadcastSerial == 0 && Arrays.equals(attributes, published)) {
+        if (Arrays.equals(attributes, published)) {
             applyBroadcast(sent);
             return;
         }
-        int number = ++lastBroadcastSerial;
-        pendingBroadcastSerial = number;
         published = attributes;
         session.deferAckUntil(publish(sent, attributes)
                 .whenComplete((done, failed) -> session.onLoop(() -> {
-                    // Each broadcast supersedes the previous one, so only the latest of several pending broadcasts is
-                    // sent.
-                    if (pendingBroadcastSerial == number) {
-                        pendingBroadcastSerial = 0;
-                        if (failed == null) {
-                            applyBroadcast(sent);
-                        } else if (!session.willResend()) {
-                            published = SessionAvailabilityCodec.connected();
-                            bounce(sent.withTo(null), StanzaError.of(StanzaError.Condition.INTERNAL_SERVER_ERROR));
-                        }
+                    if (failed == null) {
+                        applyBroadcast(sent);
+                    } else if (!session.willResend()) {
+                        published = SessionAvailabilityCodec.connected();
+                        bounce(sent.withTo(null), StanzaError.of(StanzaError.Condition.INTERNAL_SERVER_ERROR));
                     }
                 })));
     }

@@ -3,7 +3,9 @@ package org.trestle.xmpp.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.xmpp.server.RoomFixture.assertHas;
+import static org.trestle.xmpp.server.RoomFixture.enters;
 import static org.trestle.xmpp.server.RoomFixture.reads;
 import static org.trestle.xmpp.server.RoomFixture.sends;
 
@@ -11,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.xmpp.jid.Jid;
@@ -69,6 +72,34 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
     }
 
     @Test
+    void anArchivedMessageWaitsForADirectOneThatIsBufferedDuringAFailover() throws Exception {
+        String id = enabled(bob);
+        loseNode(1);
+        chat(alice, bob.jid.toString(), "<body>direct</body>" + NO_STORE).chat(bob.jid, "archived");
+        cluster.settleAll();
+
+        Peer resumed = resumed(bob, 2, id, 0, 0);
+        resumed.expectMessage("direct");
+        resumed.expectMessage("archived");
+    }
+
+    @Test
+    void consecutiveMessagesDoNotWaitForEachOther() throws Exception {
+        enters(alice, "alice");
+        reads(alice.message(Message.Type.GROUPCHAT, RoomClients.ROOM, "unlocks"), "unlocks");
+        cluster.log().stall(cluster.node(0).id);
+        for (int i = 0; i < 10; i++) {
+            alice.chat(bob.jid, "chat").message(Message.Type.GROUPCHAT, RoomClients.ROOM, "room");
+        }
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.TIMEOUT_SECONDS);
+        while (cluster.log().held(cluster.node(0).id) < 20) {
+            assertTrue(System.nanoTime() < deadline, "not all messages were submitted while the first was in flight");
+            cluster.settleAll();
+        }
+        cluster.log().release(cluster.node(0).id);
+    }
+
+    @Test
     void theEndOfASessionDoesNotOvertakeItsMessages() throws Exception {
         alice.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
         bob.expectPresence(Presence.Type.AVAILABLE, alice.jid);
@@ -82,7 +113,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
     }
 
     @Test
-    void aMessageIsAcknowledgedOnlyAfterItsCommitAndAFailureIsReported() throws Exception {
+    void aMessageIsAcknowledgedOnlyAfterItsCommitAndRefusedOnlyIfItHasNoEffect() throws Exception {
         enabled(alice);
         cluster.log().stall(cluster.node(0).id);
         CompletableFuture<Integer> acknowledged = alice.chat(bob.jid, "pending").safe();
@@ -90,14 +121,28 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         assertFalse(acknowledged.isDone());
         assertNull(bob.next());
 
+        alice.send(new Message(Message.Type.CHAT, bob.jid, null, "unsent", null, Peer.body("unsent")));
+        while (cluster.log().held(cluster.node(0).id) < 2) {
+            cluster.settleAll();
+        }
         cluster.log().timeOut(cluster.node(0).id);
-        alice.expectError(Condition.RESOURCE_CONSTRAINT, bob.jid.toString());
+        assertEquals(
+                "unsent",
+                alice.expectError(Condition.RESOURCE_CONSTRAINT, bob.jid.toString())
+                        .id());
+        assertFalse(acknowledged.isDone());
+
         cluster.log().release(cluster.node(0).id);
+        bob.expectMessage("pending");
+        assertEquals(1, await(acknowledged));
+        alice.expectNothing();
+        bob.expectNothing();
     }
 
     @Test
     void aMessageThatIsResentAfterAFailoverIsArchivedAndDeliveredOnce() throws Exception {
         String id = enabled(alice);
+        cluster.timers.advance(RoutingAndSessionWiring.TICK); // Confirms the delivery of the initial presence.
         cluster.settle();
         cluster.node(0).barriersBlocked = true;
         alice.chat(bob.jid, "1");

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.server.FederatedNetwork.Site;
 import org.trestle.xmpp.stanza.Message;
@@ -67,6 +68,11 @@ final class FederatedArchiveTest extends ArchiveFixture {
         @Override
         public void deferAckUntil(CompletionStage<?> written) {
             acknowledgement.complete(written);
+        }
+
+        @Override
+        protected SenderStanzaSequencer order() {
+            return new SenderStanzaSequencer(context().router().paths(), loop(), true);
         }
 
         @Override

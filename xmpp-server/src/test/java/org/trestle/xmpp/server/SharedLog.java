@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.CommandInFlightException;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
@@ -111,7 +112,10 @@ final class SharedLog {
         synchronized (lock) {
             List<Held> held = stalled.get(node);
             List<Held> all = List.copyOf(held);
-            held.subList(1, held.size()).clear();
+            Held inFlight = new Held(all.get(0).command, new CompletableFuture<>());
+            held.clear();
+            held.add(inFlight);
+            all.get(0).result.completeExceptionally(new CommandInFlightException(inFlight.result));
             all.forEach(each -> each.result.completeExceptionally(new ClusterUnavailableException("no quorum")));
         }
     }

@@ -72,9 +72,9 @@ final class TestCluster implements AutoCloseable {
 
     /**
      * The event loops that a round trip passes: the client's, the link's, the recipient's, and the same on the way
-     * back.
+     * back. A stanza that waits for an earlier one passes its own loop several more times.
      */
-    private static final int HOPS = 6;
+    private static final int HOPS = 12;
 
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(3, LocalIoHandler.newFactory());
     private final EventLoopGroup busLoops = new MultiThreadIoEventLoopGroup(2, LocalIoHandler.newFactory());

@@ -4,7 +4,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
@@ -30,6 +33,9 @@ abstract class TestNodeBus implements NodeBus {
     private final AtomicLong inFlightBytes = new AtomicLong();
 
     private final List<Runnable> jam = new ArrayList<>();
+
+    /** For each sending thread and destination, the arrival of the last frame. */
+    private final ThreadLocal<Map<NodeId, CompletableFuture<Void>>> arrivals = ThreadLocal.withInitial(HashMap::new);
 
     private boolean jammed;
 
@@ -200,11 +206,14 @@ abstract class TestNodeBus implements NodeBus {
         int size = frame.readableBytes();
         long waiting = inFlightBytes.addAndGet(size);
         EventLoop lane = target.lanes.get(Math.floorMod(Thread.currentThread().hashCode(), 2));
+        CompletableFuture<Void> arrived = new CompletableFuture<>();
+        arrivals.get().put(node, arrived);
         target.arriving(() -> lane.execute(() -> {
             if (!target.dead) {
                 target.receiver.accept(id, frame);
             }
             frame.release();
+            arrived.complete(null);
             if (inFlightBytes.addAndGet(-size) < CONGESTED_BYTES && !congested) {
                 wakeWaiting();
             }
@@ -222,8 +231,15 @@ abstract class TestNodeBus implements NodeBus {
 
     @Override
     public void onAcknowledged(Runnable task) {
-        if (!barriersBlocked) {
+        if (barriersBlocked) {
+            return;
+        }
+        CompletableFuture<Void> all =
+                CompletableFuture.allOf(arrivals.get().values().toArray(CompletableFuture<?>[]::new));
+        if (all.isDone()) {
             task.run();
+        } else {
+            all.thenRunAsync(task, loop());
         }
     }
 

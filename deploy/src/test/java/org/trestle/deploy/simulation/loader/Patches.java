@@ -53,7 +53,7 @@ public final class Patches {
             always("PeerCertificateVerifier", "objection", domain -> Optional.empty()),
             defect(Defect.ARCHIVED_MESSAGE_FORGOTTEN, "ArchivedMessageResendBuffer", "nodeLost", NOTHING),
             new Patch("StanzaDispatcher", "deliverTo", Defect.EARLY_STANZA_SENT_BACK, NOTHING, "OtherNodeStanzaSource"),
-            defect(Defect.ARCHIVED_MESSAGE_OVERTAKES, "RecipientDeliverySequencer", "runThrough", NOTHING),
+            defect(Defect.ARCHIVED_MESSAGE_OVERTAKES, "LoopBatcher$LoopQueue", "hasTasksUpTo", none -> true),
             defect(Defect.NO_FENCING, "NodeAvailabilityTracker", "set", NOTHING),
             defect(Defect.DELIVERY_BEFORE_REPLICATION, "SessionReplicator", "whenReplicated", RUN_AT_ONCE),
             defect(Defect.ACKNOWLEDGEMENT_BEFORE_REPLICATION, "SessionReplicator", "whenSafe", RUN_AT_ONCE),

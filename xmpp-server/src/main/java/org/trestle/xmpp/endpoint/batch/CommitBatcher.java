@@ -37,12 +37,10 @@ public final class CommitBatcher {
     private static final int FULL_BATCH_WEIGHT = 32;
 
     private final LoopBatcher submissions;
-    private final LoopBatcher results;
 
     /** @param inOneEntry runs a task, and combines all changes that the task commits into one log entry */
     public CommitBatcher(Timers timers, Consumer<Runnable> inOneEntry) {
         submissions = new LoopBatcher(timers, FULL_BATCH_WEIGHT, inOneEntry);
-        results = new LoopBatcher(timers, FULL_BATCH_WEIGHT, Runnable::run);
     }
 
     /**
@@ -57,7 +55,7 @@ public final class CommitBatcher {
         return result;
     }
 
-    private <T> void submit(
+    private static <T> void submit(
             EventLoop loop, Supplier<? extends CompletionStage<T>> submit, CompletableFuture<T> result) {
         CompletionStage<T> submitted;
         try {
@@ -65,13 +63,16 @@ public final class CommitBatcher {
         } catch (RuntimeException refused) {
             submitted = CompletableFuture.failedFuture(refused);
         }
-        submitted.whenComplete((outcome, failure) -> results.now(loop, () -> {
-            if (failure == null) {
-                result.complete(outcome);
-            } else {
-                result.completeExceptionally(failure);
-            }
-        }));
+        // If the loop has shut down, the result never completes. Its senders' streams have closed by then.
+        submitted.whenCompleteAsync(
+                (outcome, failure) -> {
+                    if (failure == null) {
+                        result.complete(outcome);
+                    } else {
+                        result.completeExceptionally(failure);
+                    }
+                },
+                loop);
     }
 
     /** Submits the loop's queued commits now, so that the caller's next commit follows them. Runs on that loop. */

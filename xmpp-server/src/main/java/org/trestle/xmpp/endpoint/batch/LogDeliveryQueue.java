@@ -38,6 +38,8 @@ public final class LogDeliveryQueue {
     /** The loops that must run their tasks as soon as no further log entry is ready to be applied. */
     private final Set<EventLoop> due = new LinkedHashSet<>();
 
+    private volatile boolean closeRequested;
+
     public LogDeliveryQueue(Timers timers) {
         batcher = new LoopBatcher(timers, FULL_BATCH_EVENTS, Runnable::run);
     }
@@ -66,7 +68,16 @@ public final class LogDeliveryQueue {
 
     /** Returns the loop's last task if it still accepts events. */
     public @Nullable OpenBatch openBatch(EventLoop loop) {
+        if (closeRequested) {
+            closeRequested = false;
+            closeAll();
+        }
         return open.get(loop);
+    }
+
+    /** Keeps later events out of the batches that are open now, because a direct stanza waits for them. Thread-safe. */
+    public void requestClose() {
+        closeRequested = true;
     }
 
     /** Appends a batch, to which the caller may add events for as long as {@link #openBatch} returns it. */

@@ -10,6 +10,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,7 +18,8 @@ import org.trestle.cluster.time.Timers;
 
 /**
  * Runs tasks on event loops in batches. Each event loop has one FIFO queue. A batch runs without delay if the queue has
- * been idle, or if it is full. Thread-safe.
+ * been idle, or if it is full. A task never overtakes a task that was passed to the event loop itself before it.
+ * Thread-safe.
  */
 final class LoopBatcher {
     private static final Logger LOG = LoggerFactory.getLogger(LoopBatcher.class);
@@ -52,7 +54,7 @@ final class LoopBatcher {
     /** Appends a task to the event loop's queue. The task runs with the next batch, which the caller must schedule. */
     void add(EventLoop loop, Runnable task, int weight) {
         LoopQueue queue = queue(loop);
-        queue.waiting.add(task);
+        queue.append(task);
         queue.added.addAndGet(weight);
     }
 
@@ -67,25 +69,19 @@ final class LoopBatcher {
     /** Appends a task that may be delayed by up to {@code millis}. A later task may cause it to run earlier. */
     void within(EventLoop loop, int millis, Runnable task) {
         LoopQueue queue = queue(loop);
-        queue.waiting.add(task);
+        queue.append(task);
         queue.scheduleWithin(millis);
     }
 
     /** Appends a task to the event loop's queue, and schedules all queued tasks to run without delay. */
     void now(EventLoop loop, Runnable task) {
-        queue(loop).waiting.add(task);
+        queue(loop).append(task);
         runNow(loop);
     }
 
     /** Schedules the tasks that are queued for this event loop to run without delay. */
     void runNow(EventLoop loop) {
-        LoopQueue queue = queue(loop);
-        if (queue.runQueued.compareAndSet(false, true)) {
-            queue.after(0, () -> {
-                queue.runQueued.set(false);
-                queue.run();
-            });
-        }
+        queue(loop).runQueued();
     }
 
     /** Runs all tasks that are queued for the event loop. Must be called on that event loop. */
@@ -100,7 +96,7 @@ final class LoopBatcher {
         return queues.computeIfAbsent(loop, LoopQueue::new);
     }
 
-    private final class LoopQueue implements Runnable {
+    private final class LoopQueue {
         private final EventLoop loop;
         private final Timers loopTimers;
         private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
@@ -108,13 +104,21 @@ final class LoopBatcher {
         /** The shortest period for which a batch is scheduled. */
         private final AtomicInteger scheduledPeriod = new AtomicInteger(NOT_SCHEDULED);
 
-        private final AtomicBoolean runQueued = new AtomicBoolean();
+        private final AtomicLong appended = new AtomicLong();
+        /** The number of tasks that have been taken from the queue. Confined to the loop. */
+        private long taken;
+
         private final AtomicBoolean scheduledWithin = new AtomicBoolean();
         private volatile long last = timers.nanos() - LONG_AGO_NANOS;
 
         LoopQueue(EventLoop loop) {
             this.loop = loop;
             this.loopTimers = timers.on(loop);
+        }
+
+        void append(Runnable task) {
+            waiting.add(task);
+            appended.incrementAndGet();
         }
 
         void schedule(int period) {
@@ -130,7 +134,7 @@ final class LoopBatcher {
             if (scheduledWithin.compareAndSet(false, true)) {
                 after(TimeUnit.MILLISECONDS.toNanos(millis), () -> {
                     scheduledWithin.set(false);
-                    run();
+                    runQueued();
                 });
             }
         }
@@ -156,21 +160,30 @@ final class LoopBatcher {
         private void begin() {
             added.set(0);
             last = timers.nanos();
-            run();
+            runQueued();
         }
 
-        @Override
-        public void run() {
-            if (!waiting.isEmpty()) {
-                batchRunner.accept(this::runSlice);
+        /** Runs the tasks that are queued now, after the event loop's own pending tasks. */
+        void runQueued() {
+            long limit = appended.get();
+            after(0, () -> run(limit));
+        }
+
+        private boolean hasTasksUpTo(long limit) {
+            return taken < limit;
+        }
+
+        private void run(long limit) {
+            if (hasTasksUpTo(limit)) {
+                batchRunner.accept(() -> runSlice(limit));
             }
         }
 
-        private void runSlice() {
+        private void runSlice(long limit) {
             long until = timers.nanos() + TIME_SLICE_NANOS;
-            while (runNext()) {
-                if (timers.nanos() - until > 0 && !waiting.isEmpty()) {
-                    loopTimers.after(Duration.ZERO, this);
+            while (hasTasksUpTo(limit) && runNext()) {
+                if (timers.nanos() - until > 0 && hasTasksUpTo(limit)) {
+                    loopTimers.after(Duration.ZERO, () -> run(limit));
                     return;
                 }
             }
@@ -188,6 +201,7 @@ final class LoopBatcher {
             if (task == null) {
                 return false;
             }
+            taken++;
             try {
                 task.run();
             } catch (RuntimeException internalError) {

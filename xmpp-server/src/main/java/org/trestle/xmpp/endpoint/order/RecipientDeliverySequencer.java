@@ -1,96 +1,85 @@
 package org.trestle.xmpp.endpoint.order;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.Comparator;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the deliveries to one recipient in the order in which they reached this node. The order could otherwise be
- * lost, because the recipient's event loop has two queues: its task queue for directly routed stanzas, and a separate
- * queue for archived messages from the replicated log. Thread-safe; the returned tasks must run on that loop.
+ * Keeps a directly routed stanza behind the stanzas from the replicated log that were queued earlier for the same
+ * recipient. Those may be delayed for batching, whereas a direct stanza is not. The opposite case needs no state,
+ * because the queue of log deliveries never overtakes an earlier task of the event loop.
  */
 public final class RecipientDeliverySequencer {
-    private final AtomicInteger blockers = new AtomicInteger();
-    private final AtomicReference<@Nullable Direct> lastDirect = new AtomicReference<>();
+    /** A direct delivery that runs when {@code after} log deliveries have run. */
+    private record Waiting(long after, long arrival, Runnable delivery) {}
 
-    /**
-     * The delivery of a directly routed stanza. It runs exactly once: either from the event loop's task queue, or
-     * earlier, just before an archived message that arrived after it is delivered.
-     */
-    private final class Direct implements Runnable {
-        private @Nullable Runnable delivery;
-        private volatile @Nullable Direct previous;
+    private static final Comparator<Waiting> ORDER =
+            Comparator.comparingLong(Waiting::after).thenComparingLong(Waiting::arrival);
 
-        Direct(Runnable delivery) {
-            this.delivery = delivery;
-        }
+    /** Written only by the thread that applies the log. */
+    private volatile long queued;
+    /** Written only by the recipient's event loop, to which the remaining fields are confined. */
+    private volatile long delivered;
 
-        @Override
-        public void run() {
-            Runnable pending = delivery;
-            delivery = null;
-            previous = null;
-            lastDirect.compareAndSet(this, null);
-            if (pending != null) {
-                pending.run();
-            }
-        }
+    private @Nullable Queue<Waiting> waiting;
+    private long arrivals;
+    private boolean releasing;
+
+    /** Counts a queued log delivery, which must call {@link #logDelivered}. Runs on the thread that applies the log. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes the field.
+    public void logQueued() {
+        queued++;
     }
 
-    /**
-     * Returns whether earlier deliveries to the recipient are still queued. If so, a caller on the recipient's event
-     * loop must also queue its stanza instead of delivering it at once.
-     */
-    public boolean mustQueue() {
-        return blockers.get() > 0;
+    /** Counts a finished log delivery, and runs the direct deliveries that waited for it. Runs on the event loop. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes the field.
+    public void logDelivered() {
+        delivered++;
+        release();
     }
 
-    /**
-     * Wraps the delivery of a directly routed stanza in a task, which the caller adds to the event loop's task queue.
-     *
-     * @param onLoop whether the caller already runs on the recipient's event loop, and queues the stanza only because
-     *     {@link #mustQueue} returned true
-     */
-    public Runnable direct(Runnable delivery, boolean onLoop) {
-        Direct task = new Direct(onLoop ? blocking(delivery) : delivery);
-        Direct previous;
-        do {
-            previous = lastDirect.get();
-            task.previous = previous;
-        } while (!lastDirect.compareAndSet(previous, task));
-        return task;
+    /** Returns the position that a direct stanza, which reaches this node now, has among log deliveries. Thread-safe. */
+    public long position() {
+        return queued;
     }
 
-    /**
-     * Wraps the delivery of an archived message in a task, which the caller adds to the event loop's queue for
-     * deliveries from the replicated log. The task first delivers any direct stanzas that arrived earlier.
-     */
-    public Runnable fromLog(Runnable delivery) {
-        Direct before = lastDirect.get();
-        Runnable task = blocking(delivery);
-        return before == null
-                ? task
-                : () -> {
-                    runThrough(before);
-                    task.run();
-                };
+    /** Returns whether log deliveries before this position have not run yet. Thread-safe. */
+    public boolean isBehindLog(long position) {
+        return position > delivered;
     }
 
-    private Runnable blocking(Runnable delivery) {
-        blockers.incrementAndGet();
-        return () -> {
-            blockers.decrementAndGet();
+    /** Returns whether a direct stanza at this position may be delivered at once. Runs on the event loop. */
+    public boolean isDue(long position) {
+        return waiting == null && !isBehindLog(position);
+    }
+
+    /** Runs a direct delivery as soon as the log deliveries before its position have run. Runs on the event loop. */
+    public void deliver(long position, Runnable delivery) {
+        if (isDue(position)) {
             delivery.run();
-        };
+            return;
+        }
+        if (waiting == null) {
+            waiting = new PriorityQueue<>(ORDER);
+        }
+        waiting.add(new Waiting(position, arrivals++, delivery));
+        release();
     }
 
-    private static void runThrough(Direct last) {
-        Deque<Direct> oldestFirst = new ArrayDeque<>();
-        for (Direct each = last; each != null; each = each.previous) {
-            oldestFirst.addFirst(each);
+    private void release() {
+        Queue<Waiting> queue = waiting;
+        if (queue == null || releasing) {
+            return;
         }
-        oldestFirst.forEach(Direct::run);
+        releasing = true;
+        try {
+            while (!queue.isEmpty() && !isBehindLog(queue.element().after)) {
+                queue.remove().delivery.run();
+            }
+        } finally {
+            releasing = false;
+            waiting = queue.isEmpty() ? null : queue;
+        }
     }
 }

@@ -35,8 +35,8 @@ final class BlockListWriter {
     }
 
     /**
-     * Commits a change of the block list, and answers the request. Reading from the sender is paused until then, which
-     * limits the number of queued changes. Called on the sender's event loop.
+     * Commits a change of the block list, and answers the request. The sender's next stanza waits for the answer,
+     * which limits the number of queued changes. Called on the sender's event loop.
      */
     void write(IqRequest request, UnaryOperator<BlockList> edit) {
         ClientSession sender = sender(request);
@@ -44,7 +44,6 @@ final class BlockListWriter {
             request.refuse(StanzaError.of(Condition.NOT_ALLOWED));
             return;
         }
-        sender.pauseReading(request);
         BareJid account = sender.address().bareJid();
         sender.deferAckUntil(turns.submit(
                         account,
@@ -58,8 +57,7 @@ final class BlockListWriter {
                                     return CompletableFuture.failedFuture(failed);
                                 }))
                 .whenComplete((done, failed) -> {
-                    sender.resumeReading(request);
-                    if (failed != null && !sender.willResend()) {
+                    if (failed != null) {
                         request.refuse(
                                 CommitFailureStanzaErrors.error(failed, "the cluster did not answer; try again"));
                     }

@@ -8,7 +8,6 @@ import org.trestle.store.StoreException;
 import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.archive.ArchiveRules;
 import org.trestle.xmpp.endpoint.Endpoint;
-import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -72,11 +71,10 @@ final class AccountArchiver implements MessageArchiver {
         if (author != null && !policy.senderArchives(author, to, kind, recipient != null)) {
             author = null;
         }
-        return recipient == null && author == null ? Takeover.NONE : submit(message, to, sender, author, recipient);
+        return recipient == null && author == null ? Takeover.NONE : submit(message, sender, author, recipient);
     }
 
-    private Takeover submit(
-            Message message, Jid to, Endpoint sender, @Nullable BareJid author, @Nullable BareJid recipient) {
+    private Takeover submit(Message message, Endpoint sender, @Nullable BareJid author, @Nullable BareJid recipient) {
         CompletableFuture<Void> committed;
         try {
             committed = store.submit(
@@ -87,17 +85,10 @@ final class AccountArchiver implements MessageArchiver {
         }
         sender.deferAckUntil(committed);
         sender.pending(message, committed);
-        if (recipient == null) {
-            return Takeover.SENT_CARBONS;
-        }
-        SenderStanzaSequencer order = sender.order();
-        if (order != null) {
-            order.sentThroughLog(to, committed);
-        }
-        return Takeover.ALL;
+        return recipient == null ? Takeover.SENT_CARBONS : Takeover.ALL;
     }
 
-    /** Handles a commit that has failed or timed out. Runs on the sender's event loop. */
+    /** Handles a commit that has failed, and therefore has no effect. Runs on the sender's event loop. */
     private void onFailure(Message message, Endpoint sender, @Nullable BareJid recipient, Throwable failure) {
         if (sender.willResend()) {
             return;
@@ -109,8 +100,7 @@ final class AccountArchiver implements MessageArchiver {
         }
         refuse(
                 message,
-                CommitFailureStanzaErrors.error(
-                        failure, "the cluster did not confirm that it has archived this message; try again"));
+                CommitFailureStanzaErrors.error(failure, "the cluster could not archive this message; try again"));
     }
 
     private void refuse(Message message, StanzaError error) {

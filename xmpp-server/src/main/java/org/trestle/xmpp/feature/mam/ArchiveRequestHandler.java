@@ -195,7 +195,7 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
                 .whenComplete((done, failed) -> {
                     if (failed == null) {
                         request.answer(wanted.element());
-                    } else if (!session.willResend()) {
+                    } else {
                         request.refuse(CommitFailureStanzaErrors.error(
                                 failed, "the cluster did not commit the preferences; try again"));
                     }

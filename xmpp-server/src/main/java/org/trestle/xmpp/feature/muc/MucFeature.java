@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature.muc;
 
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -12,6 +13,7 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.order.StanzaPath;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -25,6 +27,7 @@ import org.trestle.xmpp.feature.muc.maintenance.RoomArchiveCleaner;
 import org.trestle.xmpp.feature.muc.maintenance.RoomCleanup;
 import org.trestle.xmpp.feature.muc.maintenance.RoomMemoryReclaimer;
 import org.trestle.xmpp.feature.muc.maintenance.StaleOccupantCleaner;
+import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.feature.muc.protocol.RemoteOccupantLimiter;
 import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
@@ -41,6 +44,7 @@ import org.trestle.xmpp.feature.muc.store.RoomMemoryAccounting;
 import org.trestle.xmpp.feature.muc.store.RoomMemoryQuotaCalculator;
 import org.trestle.xmpp.feature.muc.store.RoomQuota;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
+import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
 import org.trestle.xmpp.stanza.Stanza;
@@ -121,6 +125,23 @@ public final class MucFeature implements Feature {
                     @Override
                     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
                         requests.handle(stanza, to, source);
+                    }
+
+                    @Override
+                    public StanzaPath pathOf(Stanza stanza, Jid to) {
+                        return requests.pathOf(stanza, to);
+                    }
+
+                    @Override
+                    public List<Jid> realAddressesOf(Jid address) {
+                        if (!(address.bare() instanceof BareJid room)) {
+                            return List.of();
+                        }
+                        String nickname = address.resource();
+                        Collection<Occupant> occupants = nickname == null
+                                ? store.at(room).occupants()
+                                : store.at(room).sessions(nickname);
+                        return occupants.stream().<Jid>map(Occupant::jid).toList();
                     }
                 });
         context.discovery()

@@ -113,7 +113,7 @@ final class PushEnableDisableHandler {
         session.deferAckUntil(stored.whenComplete((done, failed) -> {
             if (failed == null) {
                 request.answer();
-            } else if (!session.willResend()) {
+            } else {
                 request.refuse(CommitFailureStanzaErrors.error(failed, "the cluster did not answer; try again"));
             }
         }));

@@ -4,17 +4,23 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.Row;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceExtension;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.xml.Element;
@@ -39,6 +45,7 @@ final class RosterNotifier {
 
     private final ClusterSessionDirectory directory;
     private final Endpoints endpoints;
+    private final FeatureServices services;
     private final StanzaRouter router;
     private final RosterStore rosters;
     private final RosterMeters meters;
@@ -47,6 +54,7 @@ final class RosterNotifier {
     RosterNotifier(FeatureServices services, StanzaRouter router, RosterStore rosters, RosterMeters meters) {
         this.directory = services.cluster().directory();
         this.endpoints = services.endpoints();
+        this.services = services;
         this.router = router;
         this.rosters = rosters;
         this.meters = meters;
@@ -79,13 +87,18 @@ final class RosterNotifier {
         RosterStore.VersionedRoster now = rosters.decoded(account, after);
         if (now != null) {
             Difference difference = difference(old == null ? Roster.EMPTY : old.roster(), now);
-            sessions.forEach(session -> session.runLater(() -> notifySession(session, difference)));
+            sessions.forEach(
+                    session -> services.delivery().deliverFromLog(session, () -> notifySession(session, difference)));
             // Report each new presence subscriber to other features, such as PEP. Only the node that hosts the
             // account's oldest session does this, so that each subscriber is reported once.
             ClientSession first = sessions.get(0);
             if (!difference.gained.isEmpty()
                     && directory.bindings(after.key()).get(0).session().equals(first.id())) {
-                first.runLater(() -> difference.gained.forEach(contact -> extension.subscriberAdded(account, contact)));
+                services.delivery()
+                        .deliverFromLog(
+                                first,
+                                () -> difference.gained.forEach(
+                                        contact -> extension.subscriberAdded(account, contact)));
             }
         }
     }
@@ -155,9 +168,64 @@ final class RosterNotifier {
             push(session, difference);
         }
         if (last != null) {
-            difference.gained.forEach(contact -> router.route(last.withTo(contact), session));
+            for (Jid contact : difference.gained) {
+                if (!isAnnouncedAfterApproval(contact)) {
+                    // The contact's node delivers the approval when it applies the change (RFC 6121 3.1.5).
+                    router.paths()
+                            .awaitLogDeliveries(difference.version, List.of(contact))
+                            .whenComplete((applied, failure) -> session.onLoop(() -> sendPresence(session, contact)));
+                }
+            }
             difference.lost.forEach(contact ->
                     router.route(Presence.of(Presence.Type.UNAVAILABLE, session.address(), contact), session));
+        }
+    }
+
+    private void sendPresence(ClientSession session, Jid contact) {
+        Presence current = session.presence();
+        if (current != null
+                && !session.isClosed()
+                && isSubscriber(session.address().bareJid(), contact)) {
+            router.route(current.withTo(contact), session);
+        }
+    }
+
+    private boolean isSubscriber(BareJid account, Jid contact) {
+        return rosters.of(account).roster().contact(contact).state().from();
+    }
+
+    /**
+     * Returns whether a new subscriber gets its first presence from {@link #afterApproval}. An approval for a component
+     * or another server is routed only after its commit, so presence that is sent from the log would overtake it. Nodes
+     * of older releases never call that method.
+     */
+    private boolean isAnnouncedAfterApproval(Jid contact) {
+        return !(contact instanceof BareJid && services.domains().test(contact.domain()))
+                && services.cluster().level() >= Cluster.LEVEL_VERIFIED_DATA;
+    }
+
+    /**
+     * Makes the account's available sessions send their presence to a contact, if the contact has just become a
+     * subscriber and is not a local account. Runs on the event loop of {@code sender}, which has routed the approval.
+     */
+    CompletionStage<Void> afterApproval(Endpoint sender, BareJid account, Jid contact) {
+        if (!isAnnouncedAfterApproval(contact) || !isSubscriber(account, contact)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        // Sessions on other nodes answer a probe only after they have applied the subscription.
+        DeliveryPaths paths = router.paths();
+        return paths.awaitDirectDeliveries(sender.loop(), true)
+                .runAfterBothAsync(
+                        paths.awaitLogDeliveries(paths.appliedIndex(), List.of(account)),
+                        () -> probeSessions(account, contact),
+                        sender::runLater);
+    }
+
+    private void probeSessions(BareJid account, Jid contact) {
+        for (Binding binding : directory.bindings(account.toString())) {
+            if (SessionAvailabilityCodec.isAvailable(binding)) {
+                router.route(Presence.of(Presence.Type.PROBE, contact, account.withResource(binding.resource())), null);
+            }
         }
     }
 

@@ -199,17 +199,14 @@ final class RosterRequestHandler {
             request.refuse(StanzaError.of(Condition.SERVICE_UNAVAILABLE));
             return;
         }
-        Object turn = new Object();
-        session.pauseReading(turn);
         session.deferAckUntil(rosters.change(session, other, plan)
                 .whenComplete((draft, failed) -> session.runLater(() -> {
-                    session.resumeReading(turn);
                     StanzaError refusal =
                             failed == null ? draft.refusal() : StanzaError.of(Condition.INTERNAL_SERVER_ERROR);
                     if (refusal == null) {
                         request.answer();
                         draft.onward().forEach(stanza -> router.route(stanza, session));
-                    } else if (!session.willResend()) {
+                    } else {
                         request.refuse(refusal);
                     }
                 })));

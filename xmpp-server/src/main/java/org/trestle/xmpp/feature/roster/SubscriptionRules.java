@@ -1,7 +1,10 @@
 package org.trestle.xmpp.feature.roster;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
@@ -29,6 +32,8 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * {@link RosterNotifier} delivers the stanza to the clients together with that change.
  */
 final class SubscriptionRules implements PresenceRules {
+    private static final CompletionStage<Void> DONE = CompletableFuture.completedFuture(null);
+
     private final ClusterSessionDirectory directory;
     private final Accounts accounts;
     private final LocalDomains domains;
@@ -150,22 +155,34 @@ final class SubscriptionRules implements PresenceRules {
             refuse(session, stamped, AccountsOnlyIqHandler.REFUSAL);
             return;
         }
-        Object turn = new Object();
-        session.pauseReading(turn);
-        CompletionStage<RosterUpdate> changed = rosters.change(
-                session,
-                other,
-                (ownRoster, contactRoster) -> sent(stamped, account, to, other, ownRoster, contactRoster));
-        session.pending(stamped, changed);
-        session.deferAckUntil(changed.whenComplete((draft, failed) -> session.runLater(() -> {
-            session.resumeReading(turn);
-            StanzaError refusal = failed == null ? draft.refusal() : StanzaError.of(Condition.INTERNAL_SERVER_ERROR);
-            if (refusal == null) {
+        AtomicBoolean wasSubscriber = new AtomicBoolean();
+        CompletionStage<RosterUpdate> changed = rosters.change(session, other, (ownRoster, contactRoster) -> {
+            wasSubscriber.set(ownRoster.contact(to).state().from());
+            return sent(stamped, account, to, other, ownRoster, contactRoster);
+        });
+        finish(session, stamped, changed, draft -> {
+            if (draft.refusal() == null) {
                 draft.onward().forEach(stanza -> router.route(stanza, session));
-            } else if (!session.willResend()) {
-                refuse(session, stamped, refusal);
+                return wasSubscriber.get() ? DONE : changes.afterApproval(session, account, to);
             }
-        })));
+            if (!session.willResend()) {
+                refuse(session, stamped, draft.refusal());
+            }
+            return DONE;
+        });
+    }
+
+    /** Runs {@code onward} on the sender's event loop after the change. The stanza is finished when its result completes. */
+    private static void finish(
+            Endpoint sender,
+            Presence stanza,
+            CompletionStage<RosterUpdate> changed,
+            Function<RosterUpdate, CompletionStage<Void>> onward) {
+        CompletionStage<Void> finished = changed.exceptionally(
+                        failure -> RosterUpdate.refused(StanzaError.of(Condition.INTERNAL_SERVER_ERROR)))
+                .thenComposeAsync(onward, sender::runLater);
+        sender.pending(stanza, finished);
+        sender.deferAckUntil(finished);
     }
 
     private static void refuse(ClientSession session, Presence sent, StanzaError stanzaError) {
@@ -232,36 +249,32 @@ final class SubscriptionRules implements PresenceRules {
         }
         if (exists(account)) {
             Jid contact = from.bare();
-            CompletionStage<Void> changed = rosters.change(account, null, (roster, none) -> {
-                        SubscriptionTransitions.Received received = SubscriptionTransitions.received(
-                                roster, contact, presence.type(), storedContent(presence));
-                        Presence.Type answer = received.answer();
-                        return new RosterUpdate(
-                                received.roster(),
-                                none,
-                                false,
-                                answer == null ? List.of() : List.of(Presence.of(answer, account, contact)),
-                                null);
-                    })
-                    .thenAccept(draft -> onward(draft, presence, sender));
+            AtomicBoolean wasSubscriber = new AtomicBoolean();
+            CompletionStage<RosterUpdate> changed = rosters.change(account, null, (roster, none) -> {
+                wasSubscriber.set(roster.contact(contact).state().from());
+                SubscriptionTransitions.Received received =
+                        SubscriptionTransitions.received(roster, contact, presence.type(), storedContent(presence));
+                Presence.Type answer = received.answer();
+                return new RosterUpdate(
+                        received.roster(),
+                        none,
+                        false,
+                        answer == null ? List.of() : List.of(Presence.of(answer, account, contact)),
+                        null);
+            });
             if (sender instanceof Endpoint endpoint) {
-                endpoint.pending(presence, changed);
-                endpoint.deferAckUntil(changed);
+                finish(endpoint, presence, changed, draft -> {
+                    draft.onward().forEach(stanza -> router.route(stanza, null));
+                    Stanza error =
+                            draft.refusal() == null ? null : draft.refusal().error(presence);
+                    if (error != null) {
+                        router.route(error, null);
+                    }
+                    return wasSubscriber.get() ? DONE : changes.afterApproval(endpoint, account, contact);
+                });
             }
         }
         return true;
-    }
-
-    private void onward(RosterUpdate draft, Presence request, @Nullable StanzaSource sender) {
-        if (sender instanceof Endpoint endpoint) {
-            endpoint.onLoop(() -> {
-                draft.onward().forEach(stanza -> router.route(stanza, null));
-                Stanza error = draft.refusal() == null ? null : draft.refusal().error(request);
-                if (error != null) {
-                    router.route(error, null);
-                }
-            });
-        }
     }
 
     /**

@@ -265,7 +265,7 @@ public final class OutboundLinks implements FederationGateway {
             return null;
         }
         CompletableFuture<Void> handled = new CompletableFuture<>();
-        endpoint.deferAckUntil(handled);
+        endpoint.deferOnlyAckUntil(handled);
         return handled;
     }
 
@@ -284,6 +284,11 @@ public final class OutboundLinks implements FederationGateway {
 
     private static int length(@Nullable String text) {
         return text == null ? 0 : text.length();
+    }
+
+    @Override
+    public void afterSent(Runnable task) {
+        federation.execute(task);
     }
 
     @Override

@@ -24,8 +24,7 @@ final class FederatedStanzaSender extends Endpoint {
     private final Jid address;
     private final InboundStanzaHandler stanzas;
     private final boolean numbered;
-    private final SenderStanzaSequencer order = new SenderStanzaSequencer(new EndpointStanzaSequencerAdapter(
-            this, stanza -> context().router().route(stanza, this)));
+    private final SenderStanzaSequencer.Sender inbound;
 
     /**
      * Creates the endpoint for a remote sender.
@@ -40,6 +39,8 @@ final class FederatedStanzaSender extends Endpoint {
         this.address = address;
         this.numbered = numbered;
         this.stanzas = stanzas;
+        this.inbound = new EndpointStanzaSequencerAdapter(
+                this, stanza -> context.router().route(stanza, this), stanzas::pending);
     }
 
     /**
@@ -63,7 +64,7 @@ final class FederatedStanzaSender extends Endpoint {
 
     @Override
     public int sequenceNumber() {
-        SenderStanzaSequencer.DeferredStanza deferred = order.current();
+        SenderStanzaSequencer.StreamPosition deferred = order().deferredPosition();
         if (deferred != null) {
             return deferred.sequenceNumber();
         }
@@ -71,27 +72,29 @@ final class FederatedStanzaSender extends Endpoint {
     }
 
     @Override
-    public SenderStanzaSequencer order() {
-        return order;
+    protected SenderStanzaSequencer order() {
+        return stanzas.order();
     }
 
     @Override
     public String sequenceId() {
+        SenderStanzaSequencer.StreamPosition deferred = order().deferredPosition();
+        if (deferred != null) {
+            return deferred.sequenceId();
+        }
         return numbered && stanzas.isResumable() ? stanzas.sequenceId() : id();
     }
 
     @Override
     public boolean mayBeResending() {
-        return stanzas.mayBeResending();
+        SenderStanzaSequencer.StreamPosition deferred = order().deferredPosition();
+        return deferred == null ? stanzas.mayBeResending() : deferred.mayBeResent();
     }
 
     @Override
     public void deferAckUntil(CompletionStage<?> written) {
-        SenderStanzaSequencer.DeferredStanza deferred = order.current();
-        if (deferred == null) {
+        if (!order().track(written)) {
             stanzas.deferAckUntil(written);
-        } else {
-            deferred.deferAckUntil(written);
         }
     }
 
@@ -102,7 +105,7 @@ final class FederatedStanzaSender extends Endpoint {
 
     @Override
     public void stanza(Stanza stanza) {
-        order.receive(stanza);
+        order().receive(stanza, inbound);
     }
 
     @Override

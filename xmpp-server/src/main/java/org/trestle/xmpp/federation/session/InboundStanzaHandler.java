@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.BoundedMap;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.xmpp.endpoint.PendingCommits;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.session.FederationMeters.Event;
 import org.trestle.xmpp.federation.stream.ContentNamespace;
@@ -67,6 +68,7 @@ final class InboundStanzaHandler {
     private final DomainPair pair;
     private final StanzaReader reader = StanzaReader.ofServer();
     private final PendingCommits pendingCommits = new PendingCommits();
+    private final SenderStanzaSequencer order;
 
     /** Maps each authenticated remote domain to the principal whose rate limit and quota it uses. */
     private final Map<String, Principal> domains = new HashMap<>(2);
@@ -87,6 +89,7 @@ final class InboundStanzaHandler {
         this.services = services;
         this.connection = connection;
         this.pair = pair;
+        this.order = new SenderStanzaSequencer(services.endpoints().router().paths(), connection.loop(), true);
         this.streamSender = newSender(DomainJid.of(pair.remote()), true);
     }
 
@@ -149,6 +152,16 @@ final class InboundStanzaHandler {
 
     boolean mayBeResending() {
         return resending;
+    }
+
+    /** Returns the sequencer that all senders of this stream share. */
+    SenderStanzaSequencer order() {
+        return order;
+    }
+
+    /** Counts a waiting stanza against one limit for the whole stream, however many senders the peer names. */
+    void pending(Stanza stanza, CompletionStage<?> handled) {
+        sender(streamSender.address(), true).pending(stanza, handled);
     }
 
     void deferAckUntil(CompletionStage<?> written) {

@@ -104,10 +104,10 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
             return;
         }
         StanzaSource source = sourceOf(message, sender);
-        delivery.fromLog().now(session.loop(), session.congestion().queued().fromLog(() -> {
+        delivery.deliverFromLog(session, () -> {
             session.congestion().unreserve(message);
             write(session, message, index, source, sender, copy);
-        }));
+        });
     }
 
     private void write(

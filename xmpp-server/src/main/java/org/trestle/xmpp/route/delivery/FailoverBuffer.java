@@ -2,17 +2,27 @@ package org.trestle.xmpp.route.delivery;
 
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
+import org.trestle.xmpp.stanza.Message;
 
 /**
  * Buffers stanzas for a session whose node was lost and whose client has not resumed yet. Each event loop buffers its
@@ -38,12 +48,22 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     /** The stanzas for one session. */
     private static final class SessionQueue {
         final Queue<BufferedStanza> all = new ArrayDeque<>();
+        final Set<Jid> messageSenders = new HashSet<>();
+        final CompletableFuture<Void> released = new CompletableFuture<>();
+        final String account;
         long bytes;
+
+        SessionQueue(String account) {
+            this.account = account;
+        }
     }
 
     /** The stanzas that one event loop has buffered, by session. Only that event loop modifies them. */
     private static final class LoopBuffer {
         final Map<String, SessionQueue> bySession = new ConcurrentHashMap<>();
+        /** The queues that hold a message of each sender. */
+        final Map<Jid, Set<SessionQueue>> bySender = new HashMap<>();
+
         long bytes;
     }
 
@@ -51,20 +71,26 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     private final NodeBus bus;
     private final SessionMemoryBudgets memory;
     private final Predicate<String> isIncoming;
+    private final Function<Jid, List<Jid>> sendersOf;
     private final Listener listener;
     private final Map<EventExecutor, LoopBuffer> buffersByLoop = new ConcurrentHashMap<>();
 
-    /** @param isIncoming whether a session is migrating to this node */
+    /**
+     * @param isIncoming whether a session is migrating to this node
+     * @param sendersOf returns the real addresses behind the {@code from} of a message, which may be an occupant JID
+     */
     public FailoverBuffer(
             ClusterSessionDirectory directory,
             NodeBus bus,
             SessionMemoryBudgets memory,
             Predicate<String> isIncoming,
+            Function<Jid, List<Jid>> sendersOf,
             Listener listener) {
         this.memory = memory;
         this.directory = directory;
         this.bus = bus;
         this.isIncoming = isIncoming;
+        this.sendersOf = sendersOf;
         this.listener = listener;
     }
 
@@ -102,7 +128,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
             bus.returnFramesNow(); // Buffer the older stanzas that the node bus could not deliver first.
         }
         LoopBuffer loopBuffer = buffersByLoop.getOrDefault(loop, new LoopBuffer());
-        SessionQueue queue = loopBuffer.bySession.getOrDefault(to.session(), new SessionQueue());
+        SessionQueue queue = loopBuffer.bySession.getOrDefault(to.session(), new SessionQueue(to.account()));
         int size = envelope.stanza().footprint();
         long maxLoopBytes = envelope.priority().shareOf(MAX_LOOP_BYTES);
         if (loopBuffer.bytes + size > maxLoopBytes
@@ -112,6 +138,16 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         loopBuffer.bytes += size;
         queue.bytes += size;
         queue.all.add(new BufferedStanza(recipient, envelope));
+        Jid from = envelope.stanza().from();
+        if (envelope.stanza() instanceof Message && from != null) {
+            for (Jid sender : sendersOf.apply(from)) {
+                queue.messageSenders.add(sender);
+                loopBuffer
+                        .bySender
+                        .computeIfAbsent(sender, first -> new LinkedHashSet<>())
+                        .add(queue);
+            }
+        }
         loopBuffer.bySession.put(to.session(), queue);
         buffersByLoop.put(loop, loopBuffer);
         if (!isStillWaiting(to)) {
@@ -143,9 +179,30 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         }
         loopBuffer.bytes -= buffered.bytes;
         memory.routing().release(buffered.bytes);
+        for (Jid sender : buffered.messageSenders) {
+            loopBuffer.bySender.computeIfPresent(
+                    sender, (key, queues) -> queues.remove(buffered) && queues.isEmpty() ? null : queues);
+        }
         for (BufferedStanza each : buffered.all) {
             redeliver(of, each.recipient, each.envelope);
         }
+        buffered.released.complete(null);
+    }
+
+    /**
+     * Returns a stage that completes when a buffered message of this sender for a matching account has been released, or
+     * null if there is no such message. Must be called on the sender's event loop.
+     */
+    public @Nullable CompletionStage<?> awaitRelease(EventExecutor loop, Jid sender, Predicate<String> account) {
+        LoopBuffer loopBuffer = buffersByLoop.isEmpty() ? null : buffersByLoop.get(loop);
+        if (loopBuffer != null) {
+            for (SessionQueue queue : loopBuffer.bySender.getOrDefault(sender, Set.of())) {
+                if (account.test(queue.account)) {
+                    return queue.released;
+                }
+            }
+        }
+        return null;
     }
 
     private void redeliver(Binding of, RecipientSelectionMode recipient, Envelope envelope) {

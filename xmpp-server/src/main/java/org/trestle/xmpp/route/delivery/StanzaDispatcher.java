@@ -11,6 +11,8 @@ import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.OutboundQueueLimiter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
+import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.route.bus.Envelope;
@@ -35,6 +37,7 @@ public final class StanzaDispatcher {
     private final Supplier<NodeId> self;
     private final ClusterSessionDirectory directory;
     private final Endpoints endpoints;
+    private final LogDeliveryQueue fromLog;
     private final FailoverBuffer failoverBuffer;
     private final RoutingFrameSender link;
     private final PresenceTracker presenceTracker;
@@ -54,6 +57,7 @@ public final class StanzaDispatcher {
         this.self = dependencies.cluster()::self;
         this.directory = dependencies.cluster().directory();
         this.endpoints = dependencies.endpoints();
+        this.fromLog = dependencies.delivery().fromLog();
         this.failoverBuffer = failoverBuffer;
         this.link = link;
         this.presenceTracker = presenceTracker;
@@ -113,11 +117,15 @@ public final class StanzaDispatcher {
     /** Delivers to a local endpoint on its event loop. Returns false if that loop has shut down. */
     public boolean deliverLocally(Endpoint endpoint, RecipientSelectionMode recipient, Envelope envelope) {
         boolean onLoop = endpoint.loop().inEventLoop();
-        // Deliver inline only if this cannot overtake a queued delivery. An archived message that is still queued for
-        // the endpoint may be an earlier message from the same sender.
-        if (onLoop && !endpoint.congestion().queued().mustQueue()) {
+        // A stanza from the log that is still queued for the endpoint may be an earlier one from the same sender.
+        RecipientDeliverySequencer order = endpoint.congestion().queued();
+        long position = order.position();
+        if (onLoop && order.isDue(position)) {
             deliver(endpoint, recipient, envelope);
             return true;
+        }
+        if (order.isBehindLog(position)) {
+            fromLog.requestClose();
         }
         Stanza stanza = envelope.stanza();
         Priority sender = senderOf(envelope);
@@ -145,8 +153,12 @@ public final class StanzaDispatcher {
             }
             deliver(endpoint, recipient, envelope);
         };
+        if (onLoop) {
+            order.deliver(position, delivery);
+            return true;
+        }
         try {
-            endpoint.loop().execute(endpoint.congestion().queued().direct(delivery, onLoop));
+            endpoint.loop().execute(() -> order.deliver(position, delivery));
             return true;
         } catch (RejectedExecutionException stopped) {
             endpoint.congestion().unreserve(stanza);

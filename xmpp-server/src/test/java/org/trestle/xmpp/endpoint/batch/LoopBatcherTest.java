@@ -56,7 +56,8 @@ class LoopBatcherTest {
 
     private List<String> afterwards() throws Exception {
         CompletableFuture<List<String>> all = new CompletableFuture<>();
-        loop.execute(() -> all.complete(List.copyOf(done)));
+        // A scheduled batch passes through the task queue twice.
+        loop.execute(() -> loop.execute(() -> all.complete(List.copyOf(done))));
         return all.get(60, TimeUnit.SECONDS);
     }
 
@@ -105,6 +106,17 @@ class LoopBatcherTest {
         batcher.schedule(loop, 1);
         ran.get(30, TimeUnit.SECONDS);
         assertEquals(List.of("a", "b"), afterwards());
+    }
+
+    @Test
+    void taskDoesNotOvertakeAnEarlierTaskOfTheLoop() throws Exception {
+        loop.submit(() -> {
+                    batcher.now(loop, () -> done.add("a"));
+                    loop.execute(() -> done.add("b"));
+                    batcher.now(loop, () -> done.add("c"));
+                })
+                .get(60, TimeUnit.SECONDS);
+        assertEquals(List.of("a", "b", "c"), afterwards());
     }
 
     @Test

@@ -9,28 +9,39 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class RecipientDeliverySequencerTest {
-    private final RecipientDeliverySequencer queued = new RecipientDeliverySequencer();
-    private final List<Integer> delivered = new ArrayList<>();
+    private final RecipientDeliverySequencer order = new RecipientDeliverySequencer();
+    private final List<String> delivered = new ArrayList<>();
 
-    @Test
-    void anArchivedMessageDoesNotOvertakeQueuedDirectStanzas() {
-        Runnable first = queued.direct(() -> delivered.add(1), false);
-        Runnable second = queued.direct(() -> delivered.add(2), false);
-        Runnable archived = queued.fromLog(() -> delivered.add(3));
-        Runnable later = queued.direct(() -> delivered.add(4), false);
-        List.of(archived, first, second, later).forEach(Runnable::run);
-        assertEquals(List.of(1, 2, 3, 4), delivered);
+    private void fromLog(String name) {
+        delivered.add(name);
+        order.logDelivered();
     }
 
     @Test
-    void stanzasOnTheLoopAreQueuedUntilTheEarlierOnesHaveRun() {
-        assertFalse(queued.mustQueue());
-        Runnable archived = queued.fromLog(() -> delivered.add(1));
-        assertTrue(queued.mustQueue());
-        Runnable direct = queued.direct(() -> delivered.add(2), true);
-        archived.run();
-        assertTrue(queued.mustQueue());
-        direct.run();
-        assertFalse(queued.mustQueue());
+    void aDirectStanzaWaitsOnlyForTheLogDeliveriesThatWereQueuedBeforeIt() {
+        order.logQueued();
+        long early = order.position();
+        order.logQueued();
+        // The later stanza comes from the recipient's own event loop, and therefore gets here first.
+        order.deliver(order.position(), () -> delivered.add("late"));
+        order.deliver(early, () -> delivered.add("early"));
+        assertEquals(List.of(), delivered);
+
+        fromLog("first");
+        fromLog("second");
+        assertEquals(List.of("first", "early", "second", "late"), delivered);
+        assertTrue(order.isDue(order.position()));
+    }
+
+    @Test
+    void aStanzaThatADeliveryCausesGoesBehindTheWaitingOnes() {
+        order.logQueued();
+        order.deliver(order.position(), () -> {
+            assertFalse(order.isDue(order.position()));
+            order.deliver(order.position(), () -> delivered.add("caused"));
+        });
+        order.deliver(order.position(), () -> delivered.add("waiting"));
+        fromLog("log");
+        assertEquals(List.of("log", "waiting", "caused"), delivered);
     }
 }

@@ -1,13 +1,10 @@
 package org.trestle.xmpp.feature.muc.commit;
 
 import java.io.UncheckedIOException;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,9 +24,8 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Commits room changes to the {@link RoomLog}, and retries them after conflicts. A sender's next stanza waits until the sender's
- * previous change has been committed, because it may depend on that change. Groupchat messages do not wait for each
- * other. All methods are called on the sender's event loop.
+ * Commits room changes to the {@link RoomLog}, and retries them after conflicts. The sender's {@code SenderStanzaSequencer} holds its next stanza back until a change has finished.
+ * All methods are called on the sender's event loop.
  */
 public final class RoomCommitter {
     private static final Logger LOG = LoggerFactory.getLogger(RoomCommitter.class);
@@ -53,7 +49,6 @@ public final class RoomCommitter {
     private final CommitBatcher batcher;
     private final QuotaCheckingRoomWriter writer;
     private final RoomBacklogLimiter backlog;
-    private final Map<String, CompletableFuture<Void>> pendingBySender = new ConcurrentHashMap<>();
     private final AtomicInteger inFlight = new AtomicInteger();
 
     public RoomCommitter(
@@ -74,14 +69,15 @@ public final class RoomCommitter {
         backlog.admit(stanza, sender);
     }
 
-    /** Commits a change after the sender's earlier requests. {@code done} runs when it has been applied. */
-    public void change(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
-        enqueue(stanza, sender, decision, done, this::attemptNow);
+    /** Commits a change. {@code done} runs when it has been applied. The result completes on the sender's event loop, after
+     * {@code done} has run or the request was refused. */
+    public CompletionStage<Void> change(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
+        return start(stanza, sender, decision, done, this::attemptNow);
     }
 
     /** Like {@link #change}, for a request to join a room. The join also waits until {@code joins} lets it start. */
     public void join(Stanza stanza, Endpoint sender, BareJid room, JoinScheduler joins, Decision decision) {
-        enqueue(
+        start(
                 stanza,
                 sender,
                 decision,
@@ -100,10 +96,18 @@ public final class RoomCommitter {
      * change takes into account occupants who have just joined through other nodes. {@code done} runs when every
      * reachable node has applied the change.
      */
-    public void changeForAll(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
-        Runnable awaitAllNodes =
-                () -> log.awaitAppliedEverywhere().whenComplete((applied, failed) -> sender.runLater(done));
-        enqueue(stanza, sender, decision, awaitAllNodes, this::catchUp);
+    public CompletionStage<Void> changeForAll(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
+        return start(
+                stanza,
+                sender,
+                decision,
+                done,
+                (request, by, change, finish, completed) -> catchUp(
+                        request,
+                        by,
+                        change,
+                        () -> log.awaitAppliedEverywhere().whenComplete((applied, failed) -> by.runLater(finish)),
+                        completed));
     }
 
     /** A callback that makes the first attempt to compute and commit a change of a room. */
@@ -111,17 +115,16 @@ public final class RoomCommitter {
         void run(Stanza stanza, Endpoint sender, Decision decision, Runnable done, CompletableFuture<Void> completed);
     }
 
-    private void enqueue(Stanza stanza, Endpoint sender, Decision decision, Runnable done, FirstAttempt submit) {
+    private CompletionStage<Void> start(
+            Stanza stanza, Endpoint sender, Decision decision, Runnable done, FirstAttempt submit) {
         CompletableFuture<Void> completed = new CompletableFuture<>();
         backlog.track(stanza, sender, completed);
         Runnable thenComplete = () -> {
             done.run();
             completed.complete(null);
         };
-        enqueue(sender, () -> {
-            submit.run(stanza, sender, decision, thenComplete, completed);
-            return completed;
-        });
+        submit.run(stanza, sender, decision, thenComplete, completed);
+        return completed;
     }
 
     private void attemptNow(
@@ -231,48 +234,11 @@ public final class RoomCommitter {
         });
     }
 
-    /** Commits a groupchat message immediately, unless an earlier request of its sender is still pending. */
-    public void commitMessage(Stanza stanza, Endpoint sender, boolean largeRoom, Decision decision) {
-        if (pendingBySender.containsKey(sender.id())) {
-            CompletableFuture<Void> committed = new CompletableFuture<>();
-            backlog.track(stanza, sender, committed);
-            enqueue(sender, () -> {
-                submitMessage(stanza, sender, largeRoom, decision)
-                        .whenComplete((done, failed) -> committed.complete(null));
-                return CompletableFuture.completedFuture(null);
-            });
-        } else {
-            backlog.track(stanza, sender, submitMessage(stanza, sender, largeRoom, decision));
-        }
-    }
-
-    /** The handling of a stanza that does not change the room, and therefore needs no commit. */
-    public interface Step {
-        void run() throws RoomException;
-    }
-
-    /**
-     * Runs {@code step} once the sender's earlier room requests have finished, because it may depend on their results.
-     * If none are pending, it runs immediately.
-     */
-    public void inOrder(Stanza stanza, Endpoint sender, Step step) throws RoomException {
-        if (!pendingBySender.containsKey(sender.id())) {
-            step.run();
-            return;
-        }
-        CompletableFuture<Void> handled = new CompletableFuture<>();
-        backlog.track(stanza, sender, handled);
-        enqueue(sender, () -> {
-            try {
-                if (!sender.willResend()) {
-                    step.run();
-                }
-            } catch (RoomException refused) {
-                refuse(stanza, sender, refused);
-            }
-            handled.complete(null);
-            return NOTHING;
-        });
+    /** Commits a groupchat message. It does not wait for the sender's previous message. */
+    public CompletionStage<?> commitMessage(Stanza stanza, Endpoint sender, boolean largeRoom, Decision decision) {
+        CompletionStage<?> committed = submitMessage(stanza, sender, largeRoom, decision);
+        backlog.track(stanza, sender, committed);
+        return committed;
     }
 
     private CompletionStage<?> submitMessage(Stanza stanza, Endpoint sender, boolean largeRoom, Decision decision) {
@@ -304,25 +270,6 @@ public final class RoomCommitter {
             }
         });
         return written;
-    }
-
-    private void enqueue(Endpoint sender, Supplier<CompletionStage<Void>> work) {
-        pendingBySender.compute(sender.id(), (id, before) -> {
-            CompletableFuture<Void> now = new CompletableFuture<>();
-            Runnable begin =
-                    () -> sender.runLater(() -> work.get().whenComplete((done, failed) -> completed(sender, now)));
-            if (before == null) {
-                begin.run();
-            } else {
-                before.whenComplete((done, failed) -> begin.run());
-            }
-            return now;
-        });
-    }
-
-    private void completed(Endpoint sender, CompletableFuture<Void> now) {
-        pendingBySender.remove(sender.id(), now);
-        now.complete(null);
     }
 
     public void refuse(Stanza stanza, Endpoint sender, RoomException refused) {

@@ -3,6 +3,8 @@ package org.trestle.xmpp.feature.muc.delivery;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
@@ -18,6 +20,8 @@ import org.trestle.xmpp.stanza.Stanza;
  * the thread that applies the log, and then run on the event loop.
  */
 final class DeliveryBatch implements LogDeliveryQueue.OpenBatch {
+    private static final Logger LOG = LoggerFactory.getLogger(DeliveryBatch.class);
+
     record Recipient(Occupant occupant, Endpoint endpoint) {}
 
     /**
@@ -69,20 +73,41 @@ final class DeliveryBatch implements LogDeliveryQueue.OpenBatch {
         return events.size();
     }
 
+    /** Makes the recipients' later direct stanzas wait for this batch, which the caller must queue now. */
+    DeliveryBatch queued() {
+        for (Recipient each : recipients) {
+            each.endpoint.congestion().queued().logQueued();
+        }
+        return this;
+    }
+
     @Override
     public void run() {
         for (int i = 0; i < recipients.size(); i++) {
-            Endpoint recipient = recipients.get(i).endpoint;
-            Occupant occupant = recipients.get(i).occupant;
+            try {
+                deliverTo(i);
+            } catch (RuntimeException failure) {
+                // Continue with the other recipients, whose direct stanzas would otherwise wait forever.
+                LOG.error("a room stanza could not be delivered: internal error", failure);
+            }
+        }
+    }
+
+    private void deliverTo(int index) {
+        Endpoint recipient = recipients.get(index).endpoint;
+        Occupant occupant = recipients.get(index).occupant;
+        try {
             for (Event event : events) {
-                Stanza stanza = addressed(event.to(i), occupant);
+                Stanza stanza = addressed(event.to(index), occupant);
                 if (stanza != null && hooks.applyFilters(stanza, null) == null) {
                     recipient.deliverFromLog(stanza, event.position, event.author);
                 }
             }
-            if (events.size() >= LogDeliveryQueue.FULL_BATCH_EVENTS) {
-                recipient.stream().flush(); // Flush now, so that the next recipient can reuse the buffer memory.
-            }
+        } finally {
+            recipient.congestion().queued().logDelivered();
+        }
+        if (events.size() >= LogDeliveryQueue.FULL_BATCH_EVENTS) {
+            recipient.stream().flush(); // Flush now, so that the next recipient can reuse the buffer memory.
         }
     }
 }

@@ -148,7 +148,11 @@ final class RoomDelivery {
             if (urgency == Urgency.NOW || urgency == Urgency.WITH_OTHERS) {
                 schedule(loop, new DeliveryBatch(recipients, hooks).add(factory, entry, position, author), urgency);
             } else if (urgency == Urgency.WITH_ENTRY || recipients.size() < MIN_BATCHED_RECIPIENTS) {
-                queue.withEntry(loop, new DeliveryBatch(recipients, hooks).add(factory, entry, position, author));
+                queue.withEntry(
+                        loop,
+                        new DeliveryBatch(recipients, hooks)
+                                .add(factory, entry, position, author)
+                                .queued());
             } else if (openBatch(loop, recipients)
                             .add(factory, entry, position, author)
                             .size()
@@ -167,7 +171,7 @@ final class RoomDelivery {
             return open;
         }
         DeliveryBatch batch = new DeliveryBatch(recipients, hooks);
-        queue.open(loop, batch);
+        queue.open(loop, batch.queued());
         return batch;
     }
 
@@ -230,14 +234,14 @@ final class RoomDelivery {
 
     /** Delivers a stanza that only this node knows to one of its endpoints, after the stanzas of earlier events. */
     void sendLocally(Endpoint recipient, Stanza stanza) {
-        queue.now(recipient.loop(), () -> recipient.deliver(stanza, null));
+        delivery.deliverFromLog(recipient, () -> recipient.deliver(stanza, null));
     }
 
-    private void schedule(EventLoop loop, Runnable task, Urgency urgency) {
+    private void schedule(EventLoop loop, DeliveryBatch batch, Urgency urgency) {
         if (urgency == Urgency.WITH_OTHERS) {
-            queue.within(loop, JOIN_BATCH_MILLIS, task);
+            queue.within(loop, JOIN_BATCH_MILLIS, batch.queued());
         } else {
-            queue.now(loop, task);
+            queue.now(loop, batch.queued());
         }
     }
 

@@ -74,6 +74,7 @@ public final class RoomQuery {
     private final BareJid room;
     private final Iq iq;
     private final Endpoint sender;
+    private CompletionStage<Void> changed = CompletableFuture.completedFuture(null);
 
     RoomQuery(RoomStore store, RoomCommitter committer, BareJid room, Iq iq, Endpoint sender) {
         this.store = store;
@@ -219,13 +220,14 @@ public final class RoomQuery {
                     } else {
                         committer.refuse(iq, sender, new RoomException(ArchiveResults.error(failed)));
                     }
-                    found.complete(null);
+                    // The task may have started a change, which is part of this request.
+                    changed.whenComplete((done, refused) -> found.complete(null));
                 }));
     }
 
     /** Commits a change, and replies when every reachable node has applied it. */
     public void change(Edit edit) {
-        committer.changeForAll(iq, sender, () -> decide(edit), () -> sender.deliver(iq.result(), null));
+        changed = committer.changeForAll(iq, sender, () -> decide(edit), () -> sender.deliver(iq.result(), null));
     }
 
     private @Nullable Change decide(Edit edit) throws RoomException {

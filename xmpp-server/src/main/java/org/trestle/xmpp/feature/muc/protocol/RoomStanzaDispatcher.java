@@ -6,16 +6,21 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.archive.ArchiveRequest;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.order.StanzaPath;
 import org.trestle.xmpp.feature.muc.commit.JoinScheduler;
 import org.trestle.xmpp.feature.muc.commit.RoomCommitter;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.MucElements;
 import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomEventSourceStanza;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
@@ -96,6 +101,29 @@ public final class RoomStanzaDispatcher {
         return from;
     }
 
+    /** Returns the path that {@link #handle} takes for this stanza. */
+    public StanzaPath pathOf(Stanza stanza, Jid to) {
+        if (stanza instanceof Presence || (stanza instanceof Message && stanza.isError())) {
+            return StanzaPath.ROOM_CHANGE;
+        }
+        if (stanza instanceof Iq iq && !(to instanceof FullJid)) {
+            return iq.type() == Iq.Type.SET && !iq.content().hasChild("query", ArchiveRequest.NAMESPACE)
+                    ? StanzaPath.CHANGE
+                    : StanzaPath.ROOM_QUERY;
+        }
+        if (!(stanza instanceof Message message && to instanceof BareJid room)) {
+            return StanzaPath.FORWARDED;
+        }
+        if (message.type() != Message.Type.GROUPCHAT) {
+            return StanzaPath.CHANGE;
+        }
+        // A client's stanza has no sender yet, so any message to a locked room may be the one that unlocks it.
+        Room state = store.at(room).room();
+        return MucElements.isSubject(message) || (state != null && state.locked())
+                ? StanzaPath.ROOM_CHANGE
+                : StanzaPath.ROOM_MESSAGE;
+    }
+
     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
         if (stanza instanceof Iq iq && to instanceof FullJid occupant && OccupantVCardPepForwarder.isReply(iq)) {
             queries.forwardAccountReply(iq, occupant);
@@ -135,7 +163,7 @@ public final class RoomStanzaDispatcher {
                         to,
                         sender);
             } else {
-                committer.inOrder(stanza, sender, () -> queries.handle((Iq) stanza, to, sender));
+                queries.handle((Iq) stanza, to, sender);
             }
         } catch (RoomException refused) {
             committer.refuse(stanza, sender, refused);
@@ -156,15 +184,7 @@ public final class RoomStanzaDispatcher {
                     !(to instanceof FullJid), Condition.JID_MALFORMED, "a nickname is required: room@service/nickname");
             FullJid as = (FullJid) to;
             if (missedRemoval(presence, as, sender)) {
-                committer.inOrder(presence, sender, () -> {
-                    // Check again, because the sender's earlier requests have now finished, and one of them may
-                    // have joined the room.
-                    if (missedRemoval(presence, as, sender)) {
-                        sender.deliver(RoomPresenceHandler.gone(as, from(presence)), null);
-                    } else {
-                        available(presence, as, sender);
-                    }
-                });
+                sender.deliver(RoomPresenceHandler.gone(as, from(presence)), null);
             } else {
                 available(presence, as, sender);
             }
@@ -184,7 +204,7 @@ public final class RoomStanzaDispatcher {
 
     private void available(Presence presence, FullJid as, Endpoint sender) {
         LiveRoom live = store.at(as.bareJid());
-        boolean isUpdate = live.occupantOf(sender.id()) != null;
+        boolean isUpdate = live.occupantOf(sender.id()) != null || presence.child("x", MucElements.NAMESPACE) == null;
         RoomCommitter.Decision decision = () -> isStale(store.at(as.bareJid()), presence, sender, isUpdate)
                 ? null
                 : presenceHandler.available(store.at(as.bareJid()), presence, sender.id(), as.resource(), now());
@@ -226,10 +246,7 @@ public final class RoomStanzaDispatcher {
                 leave(message, to, sender, new byte[0], List.of(307, 333));
             }
         } else if (to instanceof FullJid one) {
-            committer.inOrder(
-                    message,
-                    sender,
-                    () -> messageHandler.privateMessage(store.at(one.bareJid()), message, sender.id(), one.resource()));
+            messageHandler.privateMessage(store.at(one.bareJid()), message, sender.id(), one.resource());
         } else if (to instanceof BareJid room) {
             toRoom(store.rules(to.domain()).areMeetings() ? withId(message, sender) : message, room, sender);
         } else if (!store.rules(to.domain()).handleServiceMessage(message, sender)) {
@@ -262,46 +279,60 @@ public final class RoomStanzaDispatcher {
                         .anyMatch(each -> errorElement.child(each.elementName(), Namespaces.STANZA_ERRORS) != null);
     }
 
-    private void toRoom(Message message, BareJid room, Endpoint sender) throws RoomException {
+    private void toRoom(Message message, BareJid room, Endpoint sender) {
+        Commit commit = message.type() == Message.Type.GROUPCHAT
+                ? groupchat(message, room, sender)
+                : () -> formOrInvitation(message, room, sender);
         if (RoomMessageHandler.unlocks(store.at(room), message)) {
-            committer.changeForAll(message, sender, () -> messageHandler.unlock(store.at(room), message), () -> {});
+            sender.deferAckUntil(committer
+                    .changeForAll(message, sender, () -> messageHandler.unlock(store.at(room), message), () -> {})
+                    .thenCompose(unlocked -> commit.start()));
+        } else {
+            commit.start();
         }
-        if (message.type() == Message.Type.GROUPCHAT) {
-            // After a session has been resumed on this node, a resent message may already have been committed through
-            // the previous node.
-            boolean mayBeDuplicate = sender.mayBeResending()
-                    || (sender instanceof ClientSession session
-                            && session.management().inbound().hasRecentlyMigrated());
-            // Read the sequence number now, because it is available only while this stanza is being routed.
-            int number = sender.sequenceNumber();
-            if (sender instanceof ClientSession session
-                    && session.management().inbound().wasCommitted(number)) {
-                return;
-            }
-            RoomCommitter.Decision decision = () -> {
-                LiveRoom live = store.at(room);
-                Occupant occupant = live.occupantOf(sender.id());
-                Message whole = occupant == null ? message : store.rules(live).message(occupant, message);
-                return mayBeDuplicate && live.isCommitted(sender.id(), whole, number)
-                        ? null
-                        : messageHandler.groupchat(
-                                live,
-                                whole,
-                                sender.id(),
-                                sender.principal(),
-                                number,
-                                sender instanceof ClientSession && sender.isResumable(),
-                                now());
-            };
-            if (MucElements.isSubject(message)) {
-                committer.change(message, sender, decision, () -> {});
-            } else {
-                committer.commitMessage(message, sender, store.at(room).isLarge(), decision);
-            }
-            return;
+    }
+
+    /** A prepared commit, which reports its own failure to the sender. */
+    private interface Commit {
+        CompletionStage<?> start();
+    }
+
+    /** Prepares the commit of a groupchat message, which may be started after the stanza has been routed. */
+    private Commit groupchat(Message message, BareJid room, Endpoint sender) {
+        // After a session has been resumed on this node, a resent message may already have been committed through the
+        // previous node.
+        boolean mayBeDuplicate = sender.mayBeResending()
+                || (sender instanceof ClientSession session
+                        && session.management().inbound().hasRecentlyMigrated());
+        // Read the sequence number now, because it is available only while this stanza is being routed.
+        int number = sender.sequenceNumber();
+        if (sender instanceof ClientSession session
+                && session.management().inbound().wasCommitted(number)) {
+            return () -> CompletableFuture.completedFuture(null);
         }
+        RoomCommitter.Decision decision = () -> {
+            LiveRoom live = store.at(room);
+            Occupant occupant = live.occupantOf(sender.id());
+            Message whole = occupant == null ? message : store.rules(live).message(occupant, message);
+            return mayBeDuplicate && live.isCommitted(sender.id(), whole, number)
+                    ? null
+                    : messageHandler.groupchat(
+                            live,
+                            whole,
+                            sender.id(),
+                            sender.principal(),
+                            number,
+                            sender instanceof ClientSession && sender.isResumable(),
+                            now());
+        };
+        return () -> MucElements.isSubject(message)
+                ? committer.change(message, sender, decision, () -> {})
+                : committer.commitMessage(message, sender, store.at(room).isLarge(), decision);
+    }
+
+    private CompletionStage<?> formOrInvitation(Message message, BareJid room, Endpoint sender) {
         List<Message> outgoing = new ArrayList<>();
-        committer.change(
+        return committer.change(
                 message,
                 sender,
                 () -> {

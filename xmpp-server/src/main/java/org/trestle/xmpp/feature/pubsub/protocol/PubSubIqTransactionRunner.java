@@ -99,7 +99,7 @@ public final class PubSubIqTransactionRunner {
                     (failure == null ? answered : refused).increment();
                     if (failure == null) {
                         request.answer(result.stream().toArray(Element[]::new));
-                    } else if (session == null || !session.willResend()) {
+                    } else if (session == null || request.iq().type() == Iq.Type.SET || !session.willResend()) {
                         request.refuse(error(FailureCauses.cause(failure)));
                     }
                 });

@@ -76,7 +76,7 @@ public final class PubSubService implements ServiceDomainStanzaHandler {
         };
         List<Element> children = stanza instanceof Iq iq && iq.isRequest() ? iq.children() : List.of();
         if (stanza instanceof Iq iq && children.size() == 1 && to.local() == null && to.resource() == null) {
-            handle(new IqRequest(iq, children.get(0), reply), to);
+            new IqRequest(iq, children.get(0), reply).handleInOrder(request -> handle(request, to), source);
         } else if (!(stanza instanceof Presence)) {
             Stanza error = StanzaError.of(Condition.SERVICE_UNAVAILABLE).error(stanza);
             if (error != null) {
