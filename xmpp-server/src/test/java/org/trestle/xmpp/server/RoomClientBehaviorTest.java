@@ -268,4 +268,42 @@ final class RoomClientBehaviorTest {
         } while (!in("bob").equals(own.from()));
         assertTrue(codes(own).contains("332"), own::toString);
     }
+
+    /** OMEMO clients take their recipients from these notices. */
+    @Test
+    void theOccupantsOfANonAnonymousRoomLearnOfTheAffiliationsOfAbsentUsers() throws Exception {
+        RoomClients.joinAll(alice, bob, carol);
+        RoomFixture.set(
+                alice,
+                RoomFixture.admin("<item jid='hidden@trestle.test' affiliation='member'/>"
+                        + "<item jid='bob@trestle.test' affiliation='member'/>"));
+        RoomFixture.set(
+                alice,
+                "<query xmlns='" + RoomClients.MUC + "#owner'><x xmlns='jabber:x:data' type='submit'>"
+                        + "<field var='muc#roomconfig_whois'><value>anyone</value></field>"
+                        + "<field var='muc#roomconfig_membersonly'><value>1</value></field></x></query>");
+        RoomFixture.sends(
+                alice,
+                Message.Type.NORMAL,
+                ROOM,
+                "<x xmlns='" + RoomClients.MUC + "#user'><invite to='dave@trestle.test'/></x>");
+        for (String affiliation : List.of("admin", "none", "outcast")) {
+            RoomFixture.set(
+                    alice, RoomFixture.admin("<item jid='dave@trestle.test' affiliation='" + affiliation + "'/>"));
+        }
+
+        List<String> notices = RoomFixture.upTo(
+                        bob, each -> each.content().xml().contains("outcast"))
+                .stream()
+                .filter(each -> each instanceof Message && each.content().xml().contains("<item"))
+                .map(each -> RoomClients.item(each, "jid") + " " + RoomClients.item(each, "affiliation"))
+                .toList();
+        assertEquals(
+                List.of(
+                        "dave@trestle.test member",
+                        "dave@trestle.test admin",
+                        "dave@trestle.test none",
+                        "dave@trestle.test outcast"),
+                notices);
+    }
 }

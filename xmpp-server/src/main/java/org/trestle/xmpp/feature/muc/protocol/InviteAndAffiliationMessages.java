@@ -15,6 +15,7 @@ import org.trestle.xmpp.feature.muc.model.MucElements;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Role;
 import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.model.RoomEvent;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.jid.BareJid;
@@ -33,6 +34,8 @@ import org.trestle.xmpp.xml.Element;
  * 7.8.2, 9.5, status code 101).
  */
 final class InviteAndAffiliationMessages {
+    private static final int MAX_SEPARATE_ANNOUNCEMENTS = 16;
+
     private final RoomStore store;
     private final List<RoomExtension> extensions;
 
@@ -50,12 +53,7 @@ final class InviteAndAffiliationMessages {
         if (store.rules(live).areMeetings()) {
             return messages;
         }
-        Set<String> accounts = new LinkedHashSet<>(before.affiliations().keySet());
-        accounts.addAll(now.affiliations().keySet());
-        accounts.removeIf(
-                each -> before.affiliations().get(each) == now.affiliations().get(each));
-        live.occupants().forEach(each -> accounts.remove(each.jid().bare().toString()));
-        for (String account : accounts) {
+        for (String account : absentWithNewAffiliation(live, before, now)) {
             if (Jid.of(account) instanceof BareJid to) {
                 messages.add(notice(live, to, now.affiliation(to)));
                 if (now.config().membersOnly()
@@ -71,6 +69,46 @@ final class InviteAndAffiliationMessages {
             }
         }
         return messages;
+    }
+
+    private static Set<String> absentWithNewAffiliation(LiveRoom live, Room before, Room now) {
+        Set<String> accounts = new LinkedHashSet<>(before.affiliations().keySet());
+        accounts.addAll(now.affiliations().keySet());
+        accounts.removeIf(
+                each -> before.affiliations().get(each) == now.affiliations().get(each));
+        live.occupants().forEach(each -> accounts.remove(each.jid().bare().toString()));
+        return accounts;
+    }
+
+    /**
+     * Returns the events that tell the occupants of a non-anonymous room about the changed affiliations of absent users.
+     * OMEMO clients follow these notices to learn for whom they must encrypt (XEP-0384).
+     */
+    List<RoomEvent> announcements(LiveRoom live, Room before, Room now) {
+        if (!now.config().nonAnonymous() || store.rules(live).areMeetings()) {
+            return List.of();
+        }
+        List<Element> items = absentWithNewAffiliation(live, before, now).stream()
+                .map(account -> Element.of("item", MucElements.USER)
+                        .attribute(
+                                "affiliation",
+                                now.affiliations()
+                                        .getOrDefault(account, Affiliation.NONE)
+                                        .value())
+                        .attribute("jid", account)
+                        .build())
+                .toList();
+        // Some clients read only the first item of a notice, so items share one only in a bulk change.
+        return items.size() > MAX_SEPARATE_ANNOUNCEMENTS
+                ? List.of(announcement(items))
+                : items.stream().map(item -> announcement(List.of(item))).toList();
+    }
+
+    private static RoomEvent announcement(List<Element> items) {
+        Element.Builder x = Element.of("x", MucElements.USER);
+        items.forEach(x::child);
+        return new RoomEvent.GroupMessage(
+                "", "", "", "", "", Payload.of(x.build()).bytes(), 0);
     }
 
     /**

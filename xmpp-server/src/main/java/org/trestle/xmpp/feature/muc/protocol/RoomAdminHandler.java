@@ -184,6 +184,7 @@ final class RoomAdminHandler {
 
     /** Applies a new configuration to the current occupants. */
     void apply(Change.Builder change, LiveRoom live, Room before, Room now, List<RoomEvent> events) {
+        events.addAll(notices.announcements(live, before, now));
         before.affiliations().keySet().stream()
                 .filter(account -> !now.affiliations().containsKey(account))
                 .forEach(account -> names.release(change, live.address(), Jid.of(account)));
@@ -229,11 +230,13 @@ final class RoomAdminHandler {
         private final Map<String, String> reasons = new HashMap<>();
 
         private final Set<String> reserved = new HashSet<>();
+        private final Room original;
         private Room room;
         private boolean affiliated;
 
         Edit(LiveRoom live, Room room, String actor) {
             this.live = live;
+            this.original = room;
             this.room = room;
             this.actor = actor;
         }
@@ -372,6 +375,7 @@ final class RoomAdminHandler {
         @Nullable
         Change change() {
             updateOccupants();
+            events.addAll(notices.announcements(live, original, room));
             if (!affiliated && events.isEmpty()) {
                 return null;
             }

@@ -246,6 +246,7 @@ final class RoomMessageHandler {
             Room now = room.with(members, Affiliation.MEMBER);
             store.limits().checkAffiliations(live, from, room, now);
             store.put(change, live, now);
+            event.addAll(notices.announcements(live, room, now));
         }
         if (!event.isEmpty()) {
             store.publish(change, live, event);
