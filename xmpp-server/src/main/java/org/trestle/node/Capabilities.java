@@ -54,13 +54,14 @@ import org.trestle.node.xmpp.CallBridgeCommands;
 import org.trestle.node.xmpp.DomainCommands;
 import org.trestle.node.xmpp.MucServiceCommands;
 import org.trestle.node.xmpp.OperatorCommands;
-import org.trestle.node.xmpp.RegistrationAndContactCommands;
 import org.trestle.node.xmpp.RoomAdminCommands;
 import org.trestle.node.xmpp.RosterImportCommands;
 import org.trestle.node.xmpp.UserCommands;
 import org.trestle.node.xmpp.XmppSubsystem;
+import org.trestle.xmpp.feature.contact.ContactCapability;
 import org.trestle.xmpp.feature.devices.DevicesCapability;
 import org.trestle.xmpp.feature.push.PushCapability;
+import org.trestle.xmpp.feature.register.RegistrationCapability;
 
 /**
  * The one list of a node's capabilities. They start in this order and stop in reverse order, and help shows their
@@ -120,9 +121,8 @@ public final class Capabilities {
             commands(
                     RoomAdminCommands::definitions,
                     (node, core) -> new RoomAdminCommands(node.cluster(), core.store::storedDataOf)),
-            commands(
-                    RegistrationAndContactCommands::definitions,
-                    (node, core) -> new RegistrationAndContactCommands(node.cluster(), node.settings())),
+            capability(RegistrationCapability.DECLARATION, (node, core) -> RegistrationCapability.install(node)),
+            capability(ContactCapability.DECLARATION, (node, core) -> ContactCapability.install(node)),
             capability(PushCapability.DECLARATION, (node, core) -> PushCapability.install(node)),
             commands(
                     ArchiveEnableDisableCommands::definitions,

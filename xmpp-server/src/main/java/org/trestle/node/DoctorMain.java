@@ -16,6 +16,7 @@ import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.diagnostics.doctor.DoctorReport;
+import org.trestle.node.diagnostics.doctor.StartupDiagnosis;
 import org.trestle.node.shell.CommandLineInvocation;
 import org.trestle.node.shell.ConsoleClient;
 import org.trestle.node.shell.ConsoleException;
@@ -88,6 +89,7 @@ public final class DoctorMain {
             } else {
                 findings = StartupDiagnosis.findings(
                         options.node(),
+                        NodeRuntime::ports,
                         isPackaged ? NodeStartCommandHint.packaged() : commandLine("run", arguments),
                         commandLine("doctor", arguments));
             }

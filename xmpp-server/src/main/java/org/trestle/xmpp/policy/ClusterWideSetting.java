@@ -1,7 +1,6 @@
 package org.trestle.xmpp.policy;
 
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -44,17 +43,8 @@ public record ClusterWideSetting<T>(String name, Function<String, @Nullable T> r
     /** The message that an account receives at its first login. */
     public static final ClusterWideSetting<String> WELCOME = text("welcome");
 
-    /** Whether in-band registration (XEP-0077) is enabled. It is disabled if the row is absent. */
-    public static final ClusterWideSetting<Boolean> REGISTRATION = flag("registration");
-
     /** Whether message archives (XEP-0313) are turned off. They are on if the row is absent. */
     public static final ClusterWideSetting<Boolean> ARCHIVES_OFF = flag("archives_off");
-
-    /** Returns the setting with the contact addresses for a role (XEP-0157). They must not contain spaces. */
-    public static ClusterWideSetting<List<String>> contact(String role) {
-        return new ClusterWideSetting<>(
-                "contact." + role, text -> List.of(text.split(" ")), all -> String.join(" ", all));
-    }
 
     /** Whether this domain allows anonymous logins (XEP-0175). They are disabled if the row is absent. */
     public static ClusterWideSetting<Boolean> anonymous(String domain) {

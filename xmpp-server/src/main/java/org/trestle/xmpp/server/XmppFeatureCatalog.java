@@ -11,7 +11,6 @@ import org.trestle.xmpp.feature.bind.Bind2Feature;
 import org.trestle.xmpp.feature.blocking.BlockingFeature;
 import org.trestle.xmpp.feature.caps.CapsFeature;
 import org.trestle.xmpp.feature.carbons.CarbonsFeature;
-import org.trestle.xmpp.feature.contact.ContactFeature;
 import org.trestle.xmpp.feature.csi.CsiFeature;
 import org.trestle.xmpp.feature.disco.DiscoFeature;
 import org.trestle.xmpp.feature.extdisco.ExtDiscoFeature;
@@ -27,7 +26,6 @@ import org.trestle.xmpp.feature.muc.vcard.VCardFeature;
 import org.trestle.xmpp.feature.offline.OfflineFeature;
 import org.trestle.xmpp.feature.ping.PingFeature;
 import org.trestle.xmpp.feature.pubsub.PubSubFeature;
-import org.trestle.xmpp.feature.register.RegisterFeature;
 import org.trestle.xmpp.feature.roster.RosterFeature;
 import org.trestle.xmpp.feature.stanzaid.StanzaIdFeature;
 import org.trestle.xmpp.feature.time.TimeFeature;
@@ -64,10 +62,8 @@ public final class XmppFeatureCatalog {
                 new CapsFeature(),
                 new TimeFeature(),
                 new LastActivityFeature(),
-                new ContactFeature(),
                 new AdHocFeature(),
                 new AdminFeature(),
-                new RegisterFeature(),
                 new HostMetaFeature(),
                 rooms,
                 new SelfPingFeature(rooms),

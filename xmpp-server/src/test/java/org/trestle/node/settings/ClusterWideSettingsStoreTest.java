@@ -11,6 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.xmpp.feature.contact.ContactFeature;
+import org.trestle.xmpp.feature.register.RegisterFeature;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.policy.ConflictPolicy;
 
@@ -49,8 +51,8 @@ final class ClusterWideSettingsStoreTest {
         is("welcome", "a\nb", ClusterWideSetting.WELCOME, "a\nb");
         is("max_sessions", "3", ClusterWideSetting.MAX_SESSIONS, 3);
         is("resource_conflict", "rename", ClusterWideSetting.RESOURCE_CONFLICT, ConflictPolicy.RENAME);
-        is("registration", "on", ClusterWideSetting.REGISTRATION, true);
-        is("contact.abuse", "a:b c:d", ClusterWideSetting.contact("abuse"), List.of("a:b", "c:d"));
+        is("registration", "on", RegisterFeature.ENABLED, true);
+        is("contact.abuse", "a:b c:d", ContactFeature.addresses("abuse"), List.of("a:b", "c:d"));
         is("domain", "example.com", ClusterWideSetting.DOMAIN, "example.com");
     }
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
-import org.trestle.xmpp.policy.ClusterWideSetting;
+import org.trestle.xmpp.feature.register.RegisterFeature;
 
 /** Nobody obtains the rights of a name through a stale login, leftover rows or in-band registration. */
 final class AccountNamesTest extends RealServers {
@@ -59,9 +59,8 @@ final class AccountNamesTest extends RealServers {
         Conference.setUp(cluster);
         TestCluster.Node node = cluster.node(0);
         TokenSettings terms = new TokenSettings("desk", TokenSettings.KeyType.SECRET, "s", false, false);
-        await(node.tables.commit(
-                TokenSettings.put(ClusterWideSetting.REGISTRATION.put(Change.of(), true), "meet.test", terms)
-                        .build()));
+        await(node.tables.commit(TokenSettings.put(RegisterFeature.ENABLED.put(Change.of(), true), "meet.test", terms)
+                .build()));
 
         for (String domain : List.of("auth.meet.test", "meet.test", "trestle.test")) {
             try (Wire wire = new Wire(clients(0))) {

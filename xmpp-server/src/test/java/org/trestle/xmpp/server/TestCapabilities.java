@@ -13,8 +13,10 @@ import org.trestle.node.spaces.CallsCapability;
 import org.trestle.node.subsystem.Capability;
 import org.trestle.node.turn.TurnCapability;
 import org.trestle.node.upload.UploadCapability;
+import org.trestle.xmpp.feature.contact.ContactCapability;
 import org.trestle.xmpp.feature.devices.DevicesCapability;
 import org.trestle.xmpp.feature.push.PushCapability;
+import org.trestle.xmpp.feature.register.RegistrationCapability;
 
 /**
  * The capabilities that in-process clusters have by default, so that their tests do not need the assembly. The test of
@@ -24,6 +26,8 @@ public final class TestCapabilities {
     public static final List<Capability> ALL = List.of(
             NotificationCapability.DECLARATION,
             DevicesCapability.declaration(PushCapability::devices),
+            RegistrationCapability.DECLARATION,
+            ContactCapability.DECLARATION,
             PushCapability.DECLARATION,
             LdapCapability.DECLARATION,
             JitsiCapability.DECLARATION,

@@ -19,8 +19,13 @@ public final class ContactFeature implements Feature {
     static final String SERVER_INFO = "http://jabber.org/network/serverinfo";
 
     /** The roles for which contact addresses can be set. */
-    public static final List<String> ROLES =
-            List.of("abuse", "admin", "feedback", "sales", "security", "status", "support");
+    static final List<String> ROLES = List.of("abuse", "admin", "feedback", "sales", "security", "status", "support");
+
+    /** Returns the setting with the addresses for a role. They must not contain spaces. */
+    public static ClusterWideSetting<List<String>> addresses(String role) {
+        return new ClusterWideSetting<>(
+                "contact." + role, text -> List.of(text.split(" ")), all -> String.join(" ", all));
+    }
 
     @Override
     public ImplementedSpecification info() {
@@ -30,13 +35,13 @@ public final class ContactFeature implements Feature {
     @Override
     public void install(FeatureContext context) {
         Tables tables = context.services().cluster().tables();
-        context.discovery().form(() -> addresses(tables));
+        context.discovery().form(() -> form(tables));
     }
 
-    private static @Nullable DataForm addresses(Tables tables) {
+    private static @Nullable DataForm form(Tables tables) {
         List<Field> fields = new ArrayList<>();
         for (String role : ROLES) {
-            List<String> addresses = ClusterWideSetting.contact(role).get(tables);
+            List<String> addresses = addresses(role).get(tables);
             if (addresses != null) {
                 fields.add(
                         Field.of(Field.Kind.LIST_MULTI, role + "-addresses", null, addresses.toArray(String[]::new)));

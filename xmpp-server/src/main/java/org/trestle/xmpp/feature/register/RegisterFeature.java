@@ -40,6 +40,9 @@ import org.trestle.xmpp.xml.Element;
  * registered only if the operator has enabled that, and at a limited rate per address.
  */
 public final class RegisterFeature implements Feature {
+    /** Whether anyone may register. Registration is disabled if the row is absent. */
+    public static final ClusterWideSetting<Boolean> ENABLED = ClusterWideSetting.flag("registration");
+
     static final String NAMESPACE = "jabber:iq:register";
     static final String STREAM_FEATURE = "http://jabber.org/features/iq-register";
 
@@ -91,7 +94,7 @@ public final class RegisterFeature implements Feature {
     }
 
     private static boolean isOpen(FeatureServices services) {
-        return ClusterWideSetting.REGISTRATION.get(services.cluster().tables()) != null;
+        return ENABLED.get(services.cluster().tables()) != null;
     }
 
     /** Returns the requester's account if it is a local one. Otherwise refuses the request and returns null. */

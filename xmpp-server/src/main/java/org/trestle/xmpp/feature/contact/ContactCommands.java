@@ -1,4 +1,4 @@
-package org.trestle.node.xmpp;
+package org.trestle.xmpp.feature.contact;
 
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -13,21 +13,12 @@ import org.trestle.node.console.ConsoleRequest;
 import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
-import org.trestle.node.settings.ClusterWideSettingsStore;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.feature.contact.ContactFeature;
-import org.trestle.xmpp.policy.ClusterWideSetting;
 
-/**
- * The {@code xmpp registration} and {@code xmpp contact} commands: in-band registration (XEP-0077) and the server's
- * contact addresses (XEP-0157).
- */
-public final class RegistrationAndContactCommands {
+/** The {@code xmpp contact} commands, which publish the server's contact addresses (XEP-0157). */
+final class ContactCommands {
     private static final String NO_CONTACTS =
             "no addresses are published; add some with \"xmpp contact set <role> <address>…\"\n";
-
-    private static final OutputFields<Boolean> REGISTRATION =
-            OutputFields.<Boolean>of().with("Registration", "registration", OutputSchema.FLAG, open -> open);
 
     private static final OutputFields<Map<String, String>> CONTACTS = contactFields();
 
@@ -42,61 +33,29 @@ public final class RegistrationAndContactCommands {
     }
 
     private final Cluster cluster;
-    private final ClusterWideSettingsStore settings;
 
-    public RegistrationAndContactCommands(Cluster cluster, ClusterWideSettingsStore settings) {
+    ContactCommands(Cluster cluster) {
         this.cluster = cluster;
-        this.settings = settings;
     }
 
-    public static List<CommandDefinition<RegistrationAndContactCommands, ?>> definitions() {
+    static List<CommandDefinition<ContactCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.readOnly(
-                        "xmpp registration",
-                        "",
-                        "shows whether in-band registration is enabled",
-                        REGISTRATION,
-                        RegistrationAndContactCommands::show),
-                CommandDefinition.change(
-                        "xmpp registration enable",
-                        "",
-                        "allows anyone to register an account from an XMPP client (XEP-0077)",
-                        (commands, request) -> commands.registration(true)),
-                CommandDefinition.change(
-                        "xmpp registration disable",
-                        "",
-                        "disables in-band registration",
-                        (commands, request) -> commands.registration(false)),
                 CommandDefinition.change(
                         "xmpp contact set",
                         "<role> <address>…",
                         "publishes contact addresses for a role, such as abuse mailto:abuse@example.com",
-                        RegistrationAndContactCommands::setContact),
+                        ContactCommands::setContact),
                 CommandDefinition.change(
                         "xmpp contact del",
                         "<role>",
                         "removes the contact addresses of a role",
-                        RegistrationAndContactCommands::deleteContact),
+                        ContactCommands::deleteContact),
                 CommandDefinition.readOnly(
                         "xmpp contact list",
                         "",
                         "lists the published contact addresses",
                         CONTACTS,
-                        RegistrationAndContactCommands::contacts));
-    }
-
-    private boolean show(ConsoleRequest request) {
-        ReadBarrier.await(cluster, request);
-        return settings.get(ClusterWideSetting.REGISTRATION) != null;
-    }
-
-    private Confirmation registration(boolean open) throws ConsoleException {
-        Await.appliedEverywhere(cluster, settings.set(ClusterWideSetting.REGISTRATION, open ? true : null));
-        return Confirmation.of(
-                open
-                        ? "registration is enabled: anyone can create an account"
-                        : "registration is disabled: only administrators, authorized call bridges and the "
-                                + "console can create accounts");
+                        ContactCommands::contacts));
     }
 
     private Confirmation setContact(ConsoleRequest request) throws ConsoleException {
@@ -106,7 +65,7 @@ public final class RegistrationAndContactCommands {
         for (String address : addresses) {
             check(address);
         }
-        Await.appliedEverywhere(cluster, settings.set(ClusterWideSetting.contact(role), addresses));
+        Await.appliedEverywhere(cluster, ContactFeature.addresses(role).set(cluster.tables(), addresses));
         return Confirmation.of("published for " + role + ": " + String.join(" ", addresses));
     }
 
@@ -127,7 +86,7 @@ public final class RegistrationAndContactCommands {
     }
 
     private Confirmation deleteContact(ConsoleRequest request) throws ConsoleException {
-        Await.appliedEverywhere(cluster, settings.set(ClusterWideSetting.contact(role(request)), null));
+        Await.appliedEverywhere(cluster, ContactFeature.addresses(role(request)).set(cluster.tables(), null));
         return Confirmation.of("no addresses are published for " + request.argument(0));
     }
 
@@ -135,7 +94,7 @@ public final class RegistrationAndContactCommands {
         ReadBarrier.await(cluster, request);
         Map<String, String> published = new HashMap<>();
         for (String role : ContactFeature.ROLES) {
-            List<String> addresses = settings.get(ClusterWideSetting.contact(role));
+            List<String> addresses = ContactFeature.addresses(role).get(cluster.tables());
             if (addresses != null) {
                 published.put(role, String.join(" ", addresses));
             }

@@ -1,4 +1,4 @@
-package org.trestle.node;
+package org.trestle.node.diagnostics.doctor;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,8 +15,6 @@ import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.console.DiagnosticFinding.Layer;
 import org.trestle.node.console.DurationText;
 import org.trestle.node.console.HealthCheckCategory;
-import org.trestle.node.diagnostics.doctor.DataDirectoryCheck;
-import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.pki.CertificateChecks;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.TlsIdentityProvider;
@@ -26,11 +24,17 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.ResponsivenessProbe;
 
 /** Diagnoses why a node is not running, from its configuration and data directory. Changes nothing. */
-final class StartupDiagnosis {
+public final class StartupDiagnosis {
     private static final EnumSet<HealthCheckCategory> ALL = EnumSet.allOf(HealthCheckCategory.class);
 
     private final NodeConfig config;
     private final List<DiagnosticFinding> found = new ArrayList<>();
+
+    /** Lists the ports without which a node does not start. */
+    @FunctionalInterface
+    public interface EssentialPorts {
+        List<PortCheck.Port> of(NodeConfig config, LocalNodeSettings settings) throws ConsoleException;
+    }
 
     private StartupDiagnosis(NodeConfig config) {
         this.config = config;
@@ -42,12 +46,13 @@ final class StartupDiagnosis {
      * @param start the command that starts the node
      * @param doctorCommand the command that repeats this diagnosis
      */
-    static List<DiagnosticFinding> findings(NodeConfig config, String start, String doctorCommand) {
+    public static List<DiagnosticFinding> findings(
+            NodeConfig config, EssentialPorts ports, String start, String doctorCommand) {
         StartupDiagnosis node = new StartupDiagnosis(config);
         node.found.addAll(HostResources.disk(config.data()).findings());
         if (!node.isInaccessible(doctorCommand)) {
             node.checkFiles();
-            node.checkPorts();
+            node.checkPorts(ports);
             node.checkCertificate();
         }
         node.found.add(new DiagnosticFinding(
@@ -59,12 +64,12 @@ final class StartupDiagnosis {
     }
 
     /** Returns the finding for an invalid configuration. */
-    static DiagnosticFinding invalidConfiguration(String message) {
+    public static DiagnosticFinding invalidConfiguration(String message) {
         return finding(message, "correct the file; \"trestle run\" rejects it too");
     }
 
     /** Returns the finding for a node that runs, but does not answer. */
-    static DiagnosticFinding unresponsive(Path data) {
+    public static DiagnosticFinding unresponsive(Path data) {
         return finding(ResponsivenessProbe.description(data), ResponsivenessProbe.remedy(data));
     }
 
@@ -100,9 +105,9 @@ final class StartupDiagnosis {
         }
     }
 
-    private void checkPorts() {
+    private void checkPorts(EssentialPorts ports) {
         try {
-            PortCheck.check(NodeRuntime.ports(config, LocalNodeSettings.read(config.data())));
+            PortCheck.check(ports.of(config, LocalNodeSettings.read(config.data())));
         } catch (ConsoleException failure) {
             String[] parts = String.valueOf(failure.getMessage()).split(": ", 2);
             found.add(finding(parts[0], parts.length == 1 ? "choose another port" : parts[1]));
