@@ -39,9 +39,14 @@ final class BridgeProcess implements AutoCloseable {
 
     /** Starts the process without waiting for it. */
     void start() throws IOException {
+        start(NodeProcess.DISTRIBUTION);
+    }
+
+    /** Starts the bridge of another distribution without waiting for it. */
+    void start(Path distribution) throws IOException {
         List<String> command = new ArrayList<>(wrapper);
-        command.addAll(List.of(
-                NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString(), "bridge", "--config", config.toString()));
+        command.addAll(
+                List.of(distribution.resolve("bin/trestle").toString(), "bridge", "--config", config.toString()));
         process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())

@@ -77,8 +77,10 @@ final class PackageIT {
 
     @Test
     void isUpgradedFromTheLastReleaseServesAndLeavesNothingBehind() throws Exception {
-        Path present = LastRelease.debian(NodeProcess.DISTRIBUTION.resolveSibling("."));
-        Files.copy(LastRelease.isAvailable() ? LastRelease.debian() : present, machine.resolve("released.deb"));
+        Path present = ReleasedBuild.debian(NodeProcess.DISTRIBUTION.resolveSibling("."));
+        Files.copy(
+                ReleasedBuild.LAST.isAvailable() ? ReleasedBuild.LAST.debian() : present,
+                machine.resolve("released.deb"));
         Files.copy(present, machine.resolve("trestle.deb"));
         // Java may have been installed without a package.
         String output = runInside("dpkg", "--force-depends", "-i", "/released.deb");

@@ -94,7 +94,8 @@ final class RestartTraffic implements AutoCloseable {
         bridges.stopSending();
         Await.untilTrue(
                 Await.TIMEOUT,
-                () -> "everything has arrived: " + tracker.count() + " " + tracker.missing(),
+                () -> "everything has arrived: " + tracker.count() + " " + tracker.missing()
+                        + "; lost between call bridges: " + lost(),
                 () -> tracker.count().missing() == 0 && lost() == 0);
         MessageTracker.Count count = tracker.count();
         System.out.println(what + ": " + count + "; the highest latency of a message was "

@@ -59,14 +59,14 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Starts the nodes and forms a cluster for the test domain. */
-    void form() throws IOException {
+    void form(String... joinOptions) throws IOException {
         for (NodeProcess node : nodes) {
             node.start();
         }
         nodes.forEach(NodeProcess::awaitConsole);
         node(1).command("xmpp", "domain", DOMAIN);
         node(1).command("xmpp", "cluster", "initialize");
-        join(node(2), node(1));
+        join(node(2), node(1), joinOptions);
         join(node(3), node(1));
         awaitHealthy();
     }

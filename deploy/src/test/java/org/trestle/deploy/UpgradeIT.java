@@ -1,11 +1,20 @@
 package org.trestle.deploy;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -13,29 +22,30 @@ import org.jivesoftware.smackx.muc.MultiUserChat;
 import org.jivesoftware.smackx.muc.MultiUserChatManager;
 import org.jivesoftware.smackx.xdata.form.FillableForm;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.jxmpp.jid.impl.JidCreate;
 import org.jxmpp.jid.parts.Resourcepart;
+import org.trestle.deploy.bridge.NumberedStanzaFlow;
+import org.trestle.deploy.bridge.UserTrafficGenerator;
 
-/** Upgrades three nodes from the last release, one at a time, while users and call bridges exchange messages. */
+/**
+ * Upgrades three nodes from each earlier release as the manual describes, with the real older programs, while users and
+ * call bridges exchange messages.
+ */
 @Timeout(600)
 final class UpgradeIT {
-    private static final Pattern LOOKS =
+    private static final Pattern READ_ONLY =
             Pattern.compile("\\{\"words\":\"([^\"]+)\",\"summary\":\"[^\"]*\",\"right\":\"look\",\"arguments\":\\[]");
+    private static final String CALL_ID = "7007";
+    private static final long SEND_INTERVAL_MILLIS = 100;
+
+    /** The time in which a standby takes over the sessions of a stopped node of version 0.2.0. */
+    private static final Duration TAKEOVER_TIME = Duration.ofSeconds(12);
 
     private final TestResources closing = new TestResources();
     private TestCluster cluster;
-
-    @BeforeEach
-    void form() throws Exception {
-        cluster = closing.add(TestCluster.onLoopback());
-        for (NodeProcess node : cluster.nodes()) {
-            node.useDistribution(LastRelease.distribution());
-        }
-        cluster.form();
-    }
 
     @AfterEach
     void stop() {
@@ -43,11 +53,103 @@ final class UpgradeIT {
     }
 
     @Test
-    void upgradeLosesNothingAndEnablesNewCommands() throws Exception {
+    void rollingUpgradeFromTheLastReleaseLosesNothingAndKeepsItsEdgeAndBridgeWorking() throws Exception {
+        Path earlier = ReleasedBuild.LAST.distribution();
+        form(earlier);
+        BridgeProcess bridge =
+                closing.add(new BridgeProcess(cluster.node(1), "calls", "trestle.bridge.media = mesh", List.of()));
+        bridge.start(earlier);
+        EdgeProcess edge = closing.add(new EdgeProcess(earlier, cluster.node(1)));
+        cluster.node(1).command("space", "add", "Weekly", "--call-id", CALL_ID);
+        createRoom();
+        Set<String> commands = readOnlyCommands(cluster.node(1));
+        bridge.awaitReady();
+        awaitEdge();
+        RestartTraffic traffic = closing.add(new RestartTraffic(cluster));
+        UserTrafficGenerator resumable = resumableUsers(List.of(edge.clients()));
+
+        for (NodeProcess node : cluster.nodes()) {
+            node.useDistribution(NodeProcess.DISTRIBUTION);
+            traffic.restart(node);
+            awaitVersions(node);
+            call(edge, "with " + node + " upgraded");
+        }
+        edge.upgrade(NodeProcess.DISTRIBUTION);
+        bridge.kill();
+        bridge.start();
+        bridge.awaitReady();
+        awaitEdge();
+        call(edge, "with all programs upgraded");
+
+        traffic.assertNothingLost("an upgrade");
+        assertNothingLost(resumable, resumable.exchanges());
+        assertDataIsKept();
+        assertRoomIsKept();
+        assertCommandsAreKept(commands);
+    }
+
+    /** Version 0.2.0 ends resumable sessions in a drain, and can drop room messages while it stops. */
+    @Test
+    @Tag("extended")
+    void rollingUpgradeFrom020KeepsSessionsAndDirectMessages() throws Exception {
+        form(ReleasedBuild.V0_2_0.distribution());
+        createRoom();
+        Set<String> commands = readOnlyCommands(cluster.node(1));
+        RestartTraffic traffic = closing.add(new RestartTraffic(cluster));
+        UserTrafficGenerator resumable = resumableUsers(List.of());
+
+        for (NodeProcess node : cluster.nodes()) {
+            node.stop();
+            startUpgraded(node);
+            cluster.awaitHealthy();
+            awaitVersions(node);
+            Thread.sleep(TAKEOVER_TIME.toMillis());
+        }
+
+        traffic.assertNothingLost("an upgrade");
+        assertNothingLost(resumable, resumable.direct());
+        assertDataIsKept();
+        assertRoomIsKept();
+        assertCommandsAreKept(commands);
+    }
+
+    /** Version 0.1.0 has no protocol version in common with its successors. */
+    @Test
+    @Tag("extended")
+    void rollingUpgradeFrom010IsRefusedAndARestartOfAllNodesKeepsTheData() throws Exception {
+        form(ReleasedBuild.V0_1_0.distribution(), "--force"); // This version asks before it forms a cluster of two.
+        RestartTraffic traffic = closing.add(new RestartTraffic(cluster));
+
+        cluster.node(1).stop();
+        startUpgraded(cluster.node(1));
+        cluster.node(1).awaitLogged("stop all nodes, then start them all with one release", Await.TIMEOUT);
+        cluster.addUser("frank", "frank"); // The older majority still commits.
+        traffic.assertNothingLost("a refused upgrade");
+
+        cluster.node(2).stop();
+        cluster.node(3).stop();
+        startUpgraded(cluster.node(2));
+        startUpgraded(cluster.node(3));
+        cluster.awaitHealthy();
+        awaitVersions(cluster.node(3));
+        assertDataIsKept();
+        TestClient.login(cluster.node(1), "frank", "frank", "r").close();
+    }
+
+    /** Forms a cluster of the earlier release, with two accounts and an offline message. */
+    private void form(Path distribution, String... joinOptions) throws Exception {
+        cluster = closing.add(TestCluster.onLoopback());
+        cluster.nodes().forEach(node -> node.useDistribution(distribution));
+        cluster.form(joinOptions);
         cluster.addUser("dave", "dave");
         cluster.addUser("erin", "erin");
         try (TestClient erin = TestClient.login(cluster.node(1), "erin", "erin", "r")) {
             erin.message("dave@" + TestCluster.DOMAIN, "from before the upgrade");
+        }
+    }
+
+    private void createRoom() throws Exception {
+        try (TestClient erin = TestClient.login(cluster.node(1), "erin", "erin", "r")) {
             MultiUserChat room = room(erin);
             room.create(Resourcepart.from("erin"));
             FillableForm form = room.getConfigurationForm().getFillableForm();
@@ -55,17 +157,103 @@ final class UpgradeIT {
             room.sendConfigurationForm(form);
             room.changeSubject("stays");
         }
-        Set<String> before = readOnlyCommands(cluster.node(1));
-        RestartTraffic talk = closing.add(new RestartTraffic(cluster));
+    }
 
-        for (NodeProcess node : cluster.nodes()) {
-            node.useDistribution(NodeProcess.DISTRIBUTION);
-            talk.restart(node);
+    private static void startUpgraded(NodeProcess node) throws IOException {
+        node.useDistribution(NodeProcess.DISTRIBUTION);
+        node.start();
+        node.awaitConsole();
+    }
+
+    /** Starts one user on each edge and node. They write to each other and to a room, and resume their sessions. */
+    private UserTrafficGenerator resumableUsers(List<InetSocketAddress> edges) {
+        List<InetSocketAddress> addresses = new ArrayList<>(edges);
+        cluster.nodes().forEach(node -> addresses.add(new InetSocketAddress(node.address(), node.clientPort())));
+        Map<String, String> passwords = new LinkedHashMap<>();
+        for (int i = 0; i < addresses.size(); i++) {
+            cluster.addUser("user" + i, "password");
+            passwords.put("user" + i + "@" + TestCluster.DOMAIN, "password");
         }
+        UserTrafficGenerator users = closing.add(new UserTrafficGenerator(
+                passwords, "busy@conference." + TestCluster.DOMAIN, addresses, System.out::println));
+        users.connect();
+        Await.untilTrue(Await.TIMEOUT, () -> "all users are connected", users::isFullyConnected);
+        awaitAcknowledgements(users);
+        users.resetCounts();
+        users.send(SEND_INTERVAL_MILLIS);
+        return users;
+    }
 
-        talk.assertNothingLost("an upgrade");
+    private static void awaitAcknowledgements(UserTrafficGenerator users) {
+        long now = System.nanoTime();
+        Await.untilTrue(Await.TIMEOUT, () -> "all users are served", () -> users.isAcknowledgedSince(now));
+    }
+
+    private static void assertNothingLost(UserTrafficGenerator users, List<NumberedStanzaFlow> flows) {
+        users.stopSending();
+        awaitAcknowledgements(users);
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> "all messages arrive; lost: "
+                        + flows.stream().map(NumberedStanzaFlow::lost).toList(),
+                () -> flows.stream().allMatch(flow -> flow.lost() == 0));
+        for (NumberedStanzaFlow flow : flows) {
+            assertTrue(flow.deliveredCount() > 0);
+            assertEquals(0, flow.outOfOrder(), "duplicated or reordered messages");
+            assertEquals(0, flow.returnedCount(), "returned messages");
+        }
+        assertEquals(0, users.newLogins(), "sessions that could not be resumed");
+        assertEquals(0, users.left(), "departures from the room");
+    }
+
+    /** Waits until the last upgraded node shows the installed version for the upgraded nodes, and none for the others. */
+    private void awaitVersions(NodeProcess lastUpgraded) throws Exception {
+        String version = Shell.run(
+                        NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString(), "version")
+                .replaceAll("(?s)^Trestle |, Java .*", "");
+        List<String> names = cluster.nodes().stream().map(NodeProcess::name).toList();
+        int upgraded = names.indexOf(lastUpgraded.name()) + 1;
+        List<String> expected = new ArrayList<>();
+        expected.add("Version of " + String.join(", ", names.subList(0, upgraded)) + ": " + version);
+        if (upgraded < names.size()) {
+            expected.add("Version of " + String.join(", ", names.subList(upgraded, names.size())) + ": not reported");
+        }
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> expected + " in " + cluster.status(lastUpgraded),
+                () -> cluster.status(lastUpgraded).lines().toList().containsAll(expected));
+    }
+
+    private void awaitEdge() {
+        for (NodeProcess node : cluster.nodes()) {
+            Await.untilTrue(Await.TIMEOUT, () -> node.command("edge", "status"), () -> {
+                AdminSocket.Answer answer = node.tryCommand("edge", "status", "--check");
+                return answer != null && answer.succeeded();
+            });
+        }
+    }
+
+    /** Logs in through the edge, joins the space's call, and receives an own chat message back from the bridge. */
+    private static void call(EdgeProcess edge, String text) throws IOException {
+        try (RawClient erin = new RawClient(new DirectTls("xmpp-client").createSocket(), "127.0.0.1", edge.clients())) {
+            erin.login(TestCluster.DOMAIN, "erin", "erin");
+            String seat = BystanderFeatures.joinCall(erin, CALL_ID);
+            erin.write("<message type='groupchat' id='" + UUID.randomUUID() + "' to='" + seat.split("/")[0] + "'><body>"
+                    + text + "</body></message>");
+            assertEquals(text, erin.await(text + "|<error.*?</error>"));
+            erin.write("<presence type='unavailable' to='" + seat + "'/>");
+            erin.await("type=.unavailable");
+        }
+    }
+
+    private void assertDataIsKept() throws Exception {
         try (TestClient dave = TestClient.login(cluster.node(3), "dave", "dave", "r")) {
             dave.awaitBody("from before the upgrade");
+        }
+    }
+
+    private void assertRoomIsKept() throws Exception {
+        try (TestClient dave = TestClient.login(cluster.node(3), "dave", "dave", "r")) {
             MultiUserChat room = room(dave);
             room.join(Resourcepart.from("dave"));
             Await.untilTrue(
@@ -73,11 +261,14 @@ final class UpgradeIT {
                     () -> "the room is unchanged: " + room.getSubject(),
                     () -> "stays".equals(room.getSubject()));
         }
+    }
+
+    private void assertCommandsAreKept(Set<String> before) {
         for (NodeProcess node : cluster.nodes()) {
             Set<String> now = readOnlyCommands(node);
             assertTrue(
                     now.containsAll(before),
-                    () -> "this release answers every command that the last release answered: " + before);
+                    () -> "this release answers every command that the earlier release answered: " + before);
             now.removeAll(before);
             now.removeIf(command -> command.endsWith(" follow")); // This command never exits.
             System.out.println(node + " answers the new commands: " + now);
@@ -92,7 +283,8 @@ final class UpgradeIT {
 
     /** Returns the read-only commands that need no arguments. */
     private static Set<String> readOnlyCommands(NodeProcess node) {
-        Set<String> found = LOOKS.matcher(node.command("help", "--json"))
+        Set<String> found = READ_ONLY
+                .matcher(node.command("help", "--json"))
                 .results()
                 .map((MatchResult command) -> command.group(1))
                 .collect(Collectors.toCollection(TreeSet::new));

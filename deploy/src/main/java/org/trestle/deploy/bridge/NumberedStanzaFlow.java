@@ -193,7 +193,7 @@ public final class NumberedStanzaFlow {
                 exchanges.stream().mapToLong(NumberedStanzaFlow::outOfOrder).sum());
     }
 
-    long outOfOrder() {
+    public long outOfOrder() {
         return outOfOrder.get();
     }
 }

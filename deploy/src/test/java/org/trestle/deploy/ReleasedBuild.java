@@ -12,36 +12,41 @@ import java.util.stream.Stream;
 import org.trestle.testing.SkipPolicy;
 
 /**
- * Builds the last release from its commit. The build takes a minute and is cached in {@code target}; concurrent tests
- * wait for the first one to finish it.
+ * The earlier releases, which tests build from their commits. A build takes up to a minute and is cached in {@code
+ * target}; concurrent tests wait for the first one to finish it.
  */
-final class LastRelease {
-    static final String COMMIT = "69846306";
+enum ReleasedBuild {
+    V0_1_0("b93d099"),
+    V0_2_0("f69d8dc0"),
+    V0_3_0("69846306");
 
-    private static final Path SOURCES =
-            NodeProcess.DISTRIBUTION.resolveSibling("released-" + COMMIT).normalize();
+    static final ReleasedBuild LAST = V0_3_0;
 
-    private LastRelease() {}
+    private final String commit;
+
+    ReleasedBuild(String commit) {
+        this.commit = commit;
+    }
 
     /** Returns whether the commit is available. A shallow checkout may lack it. */
-    static boolean isAvailable() throws InterruptedException {
+    boolean isAvailable() throws InterruptedException {
         try {
-            Shell.run("git", "cat-file", "-e", COMMIT + "^{commit}");
+            Shell.run("git", "cat-file", "-e", commit + "^{commit}");
             return true;
         } catch (IOException missing) {
             SkipPolicy.skipPart(
-                    "last-release", "commit " + COMMIT + " is not in this checkout; run git fetch --unshallow");
+                    "last-release", "commit " + commit + " is not in this checkout; run git fetch --unshallow");
             return false;
         }
     }
 
     /** Returns the directory of the distribution. */
-    static Path distribution() throws IOException, InterruptedException {
+    Path distribution() throws IOException, InterruptedException {
         return built().resolve("trestle");
     }
 
     /** Returns the Debian package. */
-    static Path debian() throws IOException, InterruptedException {
+    Path debian() throws IOException, InterruptedException {
         return debian(built());
     }
 
@@ -54,14 +59,16 @@ final class LastRelease {
         }
     }
 
-    private static Path built() throws IOException, InterruptedException {
-        assumeTrue(isAvailable(), "the last release is not in this checkout");
-        Path target = SOURCES.resolve("deploy/target");
-        Path lock = SOURCES.resolveSibling("released.lock");
+    private Path built() throws IOException, InterruptedException {
+        assumeTrue(isAvailable(), this + " is not in this checkout");
+        Path sources =
+                NodeProcess.DISTRIBUTION.resolveSibling("released-" + commit).normalize();
+        Path target = sources.resolve("deploy/target");
+        Path lock = sources.resolveSibling("released.lock");
         try (FileChannel file = FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                 FileLock held = file.lock()) {
-            if (held.isValid() && !Files.exists(SOURCES.resolve("built"))) {
-                Shell.run("src/test/sh/build-elsewhere", COMMIT, SOURCES.toString());
+            if (held.isValid() && !Files.exists(sources.resolve("built"))) {
+                Shell.run("src/test/sh/build-elsewhere", commit, sources.toString());
             }
         }
         return target;
