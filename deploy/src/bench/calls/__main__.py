@@ -169,7 +169,7 @@ def main():
     parser.add_argument("--seconds", type=int, default=30, help="the duration of each measurement")
     parser.add_argument("--speakers", type=int, default=1)
     parser.add_argument("--fps", type=float, default=2, help="video packets per second and participant")
-    parser.add_argument("--out", type=pathlib.Path, default="docs/bench/calls.md")
+    parser.add_argument("--out", type=pathlib.Path, default="deploy/target/calls.md")
     options = parser.parse_args()
     if options.seconds < 3 or options.fps < 1:
         parser.error("--seconds must be at least 3, and --fps at least 1")

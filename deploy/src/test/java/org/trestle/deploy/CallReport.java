@@ -8,7 +8,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import org.trestle.deploy.CallRecord.Kill;
 
-/** Reports the effect of node failures on the guests of a call, and writes {@code docs/measured/call.md}. */
+/** Reports the effect of node failures on the guests of a call, and writes a page with a chart. */
 record CallReport(CallRecord record) {
     private static final int DRAWN = 3;
 
@@ -51,7 +51,7 @@ record CallReport(CallRecord record) {
 
                 Measured with `CallsIT` on %s, with Java %s. One host with %d processors runs three nodes with the default timing, a call bridge, and Chromium
                 with both guests. Their audio and video (160×120, 10 frames per second) pass only through the TURN relays. Each node in turn is killed with SIGKILL,
-                and restarted before the next kill. See the [method](../reference/benchmarks.md#method).
+                and restarted before the next kill.
 
                 The browsers count the received bytes ten times per second. The chart has one bar per sample, capped at twice the usual value. The *media gap* is
                 the longest time without audio or without video. An empty cell means that the guest was connected to another node.
@@ -59,7 +59,7 @@ record CallReport(CallRecord record) {
                 %s
                 The median gap was %d ms, and the longest was %d ms. The guests had to log in again %d times, and neither saw the other leave.
 
-                To reproduce: `mvn -pl deploy verify -Dit.test=CallsIT -Dtrestle.kills=%d -Dtrestle.measured=../docs/measured`
+                To reproduce: `mvn -pl deploy verify -Dit.test=CallsIT -Dtrestle.kills=%d -Dtrestle.measured=target`
                 """.formatted(
                         LocalDate.now(ZoneOffset.UTC),
                         System.getProperty("java.version"),

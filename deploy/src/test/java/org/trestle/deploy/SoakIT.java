@@ -170,7 +170,7 @@ final class SoakIT {
 
                 Measured with `deploy/soak --minutes %d --calm %d --seed %d` on %s, with Java %s and %d processors. Three nodes run with a heap of
                 192 MiB and the default timing, each in its own network namespace. %d users exchange messages, three call bridges exchange stanzas, and
-                an operator adds call bridges on each node in turn. The run injected %d faults. See the [method](../reference/benchmarks.md#method).
+                an operator adds call bridges on each node in turn. The run injected %d faults. The method is in `docs/reference/benchmarks.md`.
 
                 A message is *lost* if it was acknowledged (XEP-0198) but neither delivered nor returned. It is *lost with a killed node* if the sender's
                 or the recipient's node was killed while the message was in flight between them. Call bridges (XEP-0114) have no acknowledgements, so

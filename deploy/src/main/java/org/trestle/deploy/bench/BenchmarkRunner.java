@@ -145,14 +145,19 @@ public final class BenchmarkRunner {
      */
     public static void write(Path directory, String name, String title, String preface, Results results)
             throws IOException {
-        Files.createDirectories(directory);
-        ResultsFile.write(directory.resolve(name + ".tsv"), results);
+        writeResults(directory, name, results);
         Files.writeString(
                 directory.resolve(name + ".svg"),
                 BarChart.picture(title, results).svg());
         Files.writeString(
                 directory.resolve(name + ".md"),
                 "# " + title + "\n\n" + preface + "\n\n![" + title + "](" + name + ".svg)\n\n" + results.table());
+    }
+
+    /** Writes only the raw results, {@code NAME.tsv}. */
+    public static void writeResults(Path directory, String name, Results results) throws IOException {
+        Files.createDirectories(directory);
+        ResultsFile.write(directory.resolve(name + ".tsv"), results);
     }
 
     /** Reads the results that {@link #write} has stored. */

@@ -3,8 +3,6 @@ package org.trestle.deploy.bench;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * A benchmark that compares servers in one run and writes one page of results.
@@ -15,12 +13,10 @@ import java.util.regex.Pattern;
  * @param options the help text of the benchmark's own options
  */
 public record ComparisonBenchmark(String name, String title, String conditions, String options) {
-    private static final Pattern FACT = Pattern.compile("\\{([a-z-]+)}");
-    private static final String HOST = """
-            in one run on {host}, which the servers shared with the load generator and with whatever else ran on the host \
-            (load average {load}). Other load lowers the rates and raises the delays, and it also disturbs the CPU times.""";
+    private static final String HOST =
+            "on {host}, which the servers shared with the load generator (load average {load}).";
     private static final String COMMON_OPTIONS = """
-              --output DIR       directory for the page, the chart and the raw results (default docs/bench)
+              --output DIR       directory for the page, the chart and the raw results (default deploy/target/bench)
               --redraw           regenerate the page and the chart from the raw results without measuring
             """;
 
@@ -57,7 +53,7 @@ public record ComparisonBenchmark(String name, String title, String conditions, 
      */
     public Results run(Path distribution, Path scratch, BenchmarkArguments arguments, Planner planner)
             throws IOException {
-        Path output = Path.of(arguments.text("--output", "docs/bench"));
+        Path output = Path.of(arguments.text("--output", "deploy/target/bench"));
         String given = arguments.remaining();
         Measurement measurement = planner.plan(distribution, scratch, arguments);
         boolean redraw = arguments.flag("--redraw");
@@ -75,8 +71,7 @@ public record ComparisonBenchmark(String name, String title, String conditions, 
     /** Writes the page, the chart and the raw results. */
     public void write(Path directory, Results results) throws IOException {
         String command = ("deploy/bench " + name + " " + results.fact("options")).strip();
-        String preface = FACT.matcher("Measured with `" + command + "` " + HOST + "\n\n" + conditions)
-                .replaceAll(fact -> Matcher.quoteReplacement(results.fact(fact.group(1))));
+        String preface = results.fill("Measured with `" + command + "` " + HOST + "\n\n" + conditions);
         BenchmarkRunner.write(directory, name, title, preface, results);
     }
 }

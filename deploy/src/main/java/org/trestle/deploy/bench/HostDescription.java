@@ -28,9 +28,9 @@ public final class HostDescription {
         return cores + " cores of " + model + ", Linux " + kernel;
     }
 
-    /** Returns the load average of the last 15 minutes. */
+    /** Returns the load average of the last minute. */
     public static String loadAverage() throws IOException {
-        return Files.readString(Path.of("/proc/loadavg")).split(" ", -1)[2];
+        return Files.readString(Path.of("/proc/loadavg")).split(" ", -1)[0];
     }
 
     /** Returns the median time that it takes to append 4 KiB to a file in this directory and flush it to the disk. */

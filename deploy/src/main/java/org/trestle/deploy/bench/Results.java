@@ -5,6 +5,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The measurements by workload and server, in insertion order. */
@@ -54,6 +56,8 @@ public final class Results {
     /** The name under which {@link #note} records the number of benchmark rounds. */
     static final String ROUNDS = "rounds";
 
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\{([a-z-]+)}");
+
     private final Map<String, Row> rows = new LinkedHashMap<>();
     private final Map<String, String> servers = new LinkedHashMap<>();
     private final Map<String, String> facts = new LinkedHashMap<>();
@@ -66,6 +70,21 @@ public final class Results {
     /** Returns the value that {@link #note} recorded under this name, or a question mark if there is none. */
     public String fact(String name) {
         return facts.getOrDefault(name, "?");
+    }
+
+    /** Replaces each placeholder, such as {@code {host}}, with the fact of that name. */
+    public String fill(String template) {
+        return PLACEHOLDER.matcher(template).replaceAll(name -> Matcher.quoteReplacement(fact(name.group(1))));
+    }
+
+    /** Returns these results without the targets, for a run under other conditions than the targets assume. */
+    public Results withoutTargets() {
+        Results copy = new Results();
+        copy.facts.putAll(facts);
+        copy.servers.putAll(servers);
+        rows.forEach((key, row) ->
+                copy.rows.put(key, new Row(row.title(), row.unit(), List.of(), row.samples(), row.failures())));
+        return copy;
     }
 
     /** Returns whether {@link #note} has recorded a value under this name. */
@@ -177,7 +196,7 @@ public final class Results {
     /**
      * Formats a value with two decimal places if it is below 10, with one if it is below 100, and otherwise with none.
      */
-    static String number(double value) {
+    public static String number(double value) {
         String format = value >= 100 ? "%.0f" : value >= 10 ? "%.1f" : "%.2f";
         return String.format(Locale.ROOT, format, value);
     }

@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResultsFile {
     private static final String FIRST =
-            "# Raw results. The page and the chart beside this file are generated from it with"
-                    + " \"deploy/bench ... --redraw\".";
+            "# Raw results. The page beside this file is generated from it with" + " \"deploy/bench ... --redraw\".";
 
     private final Results results = new Results();
     private Results.@Nullable Row row;

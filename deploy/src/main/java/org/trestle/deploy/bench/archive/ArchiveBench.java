@@ -25,7 +25,7 @@ public final class ArchiveBench {
             new ComparisonBenchmark("archive", "Archive benchmark: archived chat, pages and memory", """
             The chat was measured for {seconds} s after Trestle had warmed up for {warm-up} s. Each kind of page was \
             measured for {page-seconds} s after {page-warm-up} s. The column "Trestle" is one node. \
-            See the [method](../reference/benchmarks.md#archives).""", """
+            The method is in `docs/reference/benchmarks.md`.""", """
               --servers LIST     servers, separated by commas: one-node, three-nodes, prosody, ejabberd (default all)
               --only LIST        workloads: idle, chat, pages (default all)
               --baseline DIR     the distribution of an earlier build, for the memory of an idle node

@@ -22,13 +22,15 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 public final class ConferenceBench {
     public static final ComparisonBenchmark PAGE = new ComparisonBenchmark(
             "conference", "Conferencing benchmark: meetings, chat, reconnect storm and scale", """
-            Message archives were off on all three servers. Trestle's figures are sums over its nodes. Each traffic figure \
+            Message archives were {archives} on all servers. Trestle's figures are sums over its nodes. Each traffic figure \
             covers {seconds} s, and Trestle warmed up for {warm-up} s before the meetings and {chat-warm-up} s before the chat. \
-            One fsync took {fsync} ms. See the [method](../reference/benchmarks.md#conferencing), and the \
-            [profiles](profile.md) for what limits the missed targets.""", """
+            One fsync took {fsync} ms.""", """
               --servers LIST     servers, separated by commas: trestle, prosody, ejabberd (default all)
               --only LIST        workloads: meetings, chat, storm, scale, and growth, which repeats the selected
                                  meetings and chat on Trestle with ten times the rooms and clients (default all)
+              --archives         archive the messages of accounts and rooms on all servers, as Trestle does by default
+              --baseline DIR     also measure three nodes of the distribution in DIR, such as an earlier release
+              --baseline-name N  the heading of that column (default Baseline)
               --seconds N        duration of each measurement (default 30)
               --warm-up N        Trestle's warm-up in seconds; at least 120 also measures the second minute (default 240)
               --meetings N       rooms of five participants (default 200)
@@ -46,17 +48,25 @@ public final class ConferenceBench {
         PAGE.main(arguments, ConferenceBench::plan);
     }
 
-    static ComparisonBenchmark.Measurement plan(Path distribution, Path scratch, BenchmarkArguments arguments) {
+    public static ComparisonBenchmark.Measurement plan(Path distribution, Path scratch, BenchmarkArguments arguments) {
         ConferenceOptions options = ConferenceOptions.parse(arguments);
+        ServerSettings settings = options.archives()
+                ? new ServerSettings(false, ServerSettings.Archives.DEFAULT_STORE, 0)
+                : ServerSettings.WITHOUT_ARCHIVES;
         List<XmppBenchmarkServer> servers = new ArrayList<>();
+        String baseline = arguments.text("--baseline", "");
+        String baselineName = arguments.text("--baseline-name", "Baseline");
+        if (!baseline.isEmpty()) {
+            servers.add(new TrestleXmppServer(
+                    baselineName, Path.of(baseline).toAbsolutePath(), scratch.resolve("baseline"), 3, true, settings));
+        }
         for (String name : arguments.choices("--servers", "trestle", "prosody", "ejabberd")) {
             Path directory = scratch.resolve(name);
             servers.add(
                     switch (name) {
-                        case "trestle" ->
-                            new TrestleXmppServer(distribution, directory, 3, ServerSettings.WITHOUT_ARCHIVES);
-                        case "prosody" -> new ProsodyServer(directory, ServerSettings.WITHOUT_ARCHIVES);
-                        default -> new EjabberdServer(directory, ServerSettings.WITHOUT_ARCHIVES);
+                        case "trestle" -> new TrestleXmppServer(distribution, directory, 3, settings);
+                        case "prosody" -> new ProsodyServer(directory, settings);
+                        default -> new EjabberdServer(directory, settings);
                     });
         }
         return () -> measure(servers, options, HostDescription.fsyncMillis(scratch));
@@ -80,6 +90,9 @@ public final class ConferenceBench {
                     new ClientAndRoomMemoryWorkload(options.idleClients(), options.rooms(), options.scaleServers()));
         }
         Results results = new BenchmarkRunner(System.out).run(servers, workloads, 1);
+        results.note("archives", options.archives() ? "on" : "off");
+        results.note("meetings", options.meetings());
+        results.note("chat-clients", String.format(Locale.ROOT, "%,d", options.chatClients()));
         results.note("seconds", options.seconds());
         results.note("warm-up", options.warmUpSeconds());
         results.note("chat-warm-up", options.chatWarmUpSeconds());

@@ -8,6 +8,7 @@ import org.trestle.deploy.bench.BenchmarkArguments;
 /** The workloads, sizes and durations of {@code deploy/bench conference}. */
 record ConferenceOptions(
         List<String> workloads,
+        boolean archives,
         int seconds,
         int warmUpSeconds,
         int meetings,
@@ -27,6 +28,7 @@ record ConferenceOptions(
     static ConferenceOptions parse(BenchmarkArguments arguments) {
         return new ConferenceOptions(
                 arguments.choices("--only", "meetings", "chat", "growth", "storm", "scale"),
+                arguments.flag("--archives"),
                 arguments.number("--seconds", 30, 1),
                 arguments.number("--warm-up", 240, 0),
                 arguments.number("--meetings", 200, 1),

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.bench.PerformanceTarget;
+import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.client.ClosedLoopTrafficSource;
 import org.trestle.deploy.bench.client.LoadGenerator;
@@ -23,7 +24,7 @@ abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
     private static final int LIGHT_RATE = 300;
     private static final int GROWTH_FACTOR = 10;
     private static final int MINUTE_SECONDS = 60;
-    private static final int SETTLE_SECONDS = 3;
+    private static final int SETTLE_SECONDS = 2;
 
     private static final double SATURATED_TARGET = 0.33;
     private static final double LIGHT_TARGET = 1.0;
@@ -79,6 +80,8 @@ abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
             List<SecondaryResult> results = new ArrayList<>();
             measureLightLoad(generator, driver, results);
             TrafficMeasurement saturated = measureSaturated(generator, driver);
+            double memoryMiB = ResourceUsage.of(server.processes()).memoryBytes() / 1048576.0;
+            results.add(new SecondaryResult("resident memory in MiB", memoryMiB, List.of()));
             if (secondMinute != null) {
                 results.add(ratio("second minute after a start", secondMinute, saturated, SECOND_MINUTE_TARGET));
             }

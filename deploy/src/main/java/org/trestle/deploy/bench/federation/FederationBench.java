@@ -18,7 +18,7 @@ public final class FederationBench {
     public static final ComparisonBenchmark PAGE = new ComparisonBenchmark(
             "federation", "Federation benchmark: CPU per message between two servers", """
             Each figure is the sum over two single-node servers of the same kind, with message archives off. It covers \
-            {seconds} s, and Trestle warmed up for {warm-up} s. See the [method](../reference/benchmarks.md#federation).""", """
+            {seconds} s, and Trestle warmed up for {warm-up} s. The method is in `docs/reference/benchmarks.md`.""", """
               --servers LIST     servers, separated by commas: trestle, prosody, ejabberd (default all)
               --seconds N        duration of the measurement (default 30)
               --warm-up N        Trestle's warm-up in seconds (default 120)

@@ -20,7 +20,7 @@ public final class DayBench {
             usage: deploy/bench day [OPTION]...
               --hours N     how long the nodes run, by their clocks (default 24)
               --faster N    their clocks run N times as fast (default 16); 1 is a real day
-              --output DIR  where the table goes (default docs/bench)
+              --output DIR  where the table goes (default deploy/target/bench)
             """;
 
     private DayBench() {}
@@ -29,7 +29,7 @@ public final class DayBench {
         static Options of(List<String> arguments) {
             int hours = 24;
             int faster = 16;
-            Path output = Path.of("docs/bench");
+            Path output = Path.of("deploy/target/bench");
             Iterator<String> remaining = arguments.iterator();
             while (remaining.hasNext()) {
                 String argument = remaining.next();

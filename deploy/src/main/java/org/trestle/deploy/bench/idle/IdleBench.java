@@ -32,7 +32,7 @@ public final class IdleBench {
             usage: deploy/bench idle [OPTION]...
               --warm-up N   seconds before it is measured (default 180)
               --seconds N   how long it is measured (default 60)
-              --output DIR  where the table goes (default docs/bench)
+              --output DIR  where the table goes (default deploy/target/bench)
             """;
 
     private IdleBench() {}
@@ -41,7 +41,7 @@ public final class IdleBench {
         static Options of(List<String> arguments) {
             int warmUp = 180;
             int seconds = 60;
-            Path output = Path.of("docs/bench");
+            Path output = Path.of("deploy/target/bench");
             Iterator<String> remaining = arguments.iterator();
             while (remaining.hasNext()) {
                 String argument = remaining.next();
@@ -71,6 +71,7 @@ public final class IdleBench {
             return;
         }
         String page = measured(Path.of(arguments[0]), Path.of(arguments[1]), options);
+        Files.createDirectories(options.output);
         Files.writeString(options.output.resolve("idle.md"), page);
         System.out.println(page);
     }
@@ -115,7 +116,7 @@ public final class IdleBench {
             Measured with `deploy/bench idle`: three nodes with the default configuration on one host with %d processors, %d s after they started.
             CPU is the user and system time over %d s, as a percentage of one processor. Each node was then restarted %d times, %d s apart.
             Startup is the median time until the node serves in its cluster, with the range in parentheses. The host's load average was %s at the end.
-            See the [method](../reference/benchmarks.md#method).
+            The method is in `docs/reference/benchmarks.md`.
 
             | Node | CPU | Target (maximum) | Memory | Target (maximum) | Startup | Target (maximum) |
             |---|---|---|---|---|---|---|

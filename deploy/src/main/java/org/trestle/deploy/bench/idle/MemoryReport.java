@@ -31,7 +31,7 @@ record MemoryReport(int speedFactor, Duration uptime, long elections, List<List<
                 Measured with `deploy/bench day --hours %d --faster %d`: three nodes with the default configuration on one host with %d processors.
                 %s
                 According to their logs, the nodes ran for %.1f hours and held %d elections. The table gives the resident memory in MiB, sampled every minute.
-                See the [method](../reference/benchmarks.md#method).
+                The method is in `docs/reference/benchmarks.md`.
 
                 | Node | %s | peak in the last hour | overall peak | target for the last hour |
                 |---|%s---|---|---|

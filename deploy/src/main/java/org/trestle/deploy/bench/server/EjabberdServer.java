@@ -8,50 +8,30 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.trestle.deploy.bench.ServerProcess;
 
 /** Runs Debian's ejabberd with its usual modules and without rate limits. */
-public final class EjabberdServer implements XmppBenchmarkServer {
+public final class EjabberdServer extends PeerXmppServer {
     private static final int CLIENTS = 27222;
     private static final int COMPONENTS = 27223;
     private static final int HTTP = 27280;
     private static final int WEB = 27443;
     private static final int READY = 27224;
 
-    private final Path directory;
-    private final ServerSettings settings;
-    private final ServerProcess process = new ServerProcess();
     private final HttpClient http = HttpClient.newHttpClient();
     private boolean rostersCreated;
 
     public EjabberdServer(Path directory, ServerSettings settings) {
-        this.settings = settings;
-        this.directory = directory;
+        super("ejabberd", new Ports(CLIENTS, COMPONENTS, WEB), directory, settings);
     }
 
     @Override
-    public String name() {
-        return "ejabberd";
-    }
-
-    @Override
-    public String version() {
-        return ServerProcess.outputOrEmpty("dpkg-query", "-W", "-f", "${Version}", "ejabberd");
-    }
-
-    @Override
-    public void start() throws IOException {
-        ServerProcess.recreateDirectory(directory);
+    void configure(BenchmarkCertificate keys) throws IOException {
         Files.createDirectories(directory.resolve("spool"));
-        Path key = directory.resolve("bench.key");
-        Path certificate = directory.resolve("bench.crt");
-        Path both = directory.resolve("bench.pem");
-        SelfSignedCertificate.create(key, certificate, settings.domain());
-        SelfSignedCertificate.join(key, certificate, both);
+        Path both = Files.writeString(
+                directory.resolve("bench.pem"), Files.readString(keys.certificate()) + Files.readString(keys.key()));
         Path config = directory.resolve("ejabberd.yml");
         Files.writeString(
                 config,
@@ -93,7 +73,7 @@ public final class EjabberdServer implements XmppBenchmarkServer {
                   mod_disco: {}
                   mod_http_api: {}
                   mod_last: {}
-                  mod_muc: { max_users: 1000, default_room_options: { max_users: 1000 } }
+                  mod_muc: { max_users: 1000, default_room_options: { max_users: 1000, mam: %12$b } }
                   mod_offline: {}
                   mod_ping: {}
                   mod_privacy: {}
@@ -116,9 +96,9 @@ public final class EjabberdServer implements XmppBenchmarkServer {
                         archiveOptions(),
                         settings.host(0),
                         federationOptions(),
-                        settings.federates() ? "mod_s2s_dialback: {}" : ""));
+                        settings.federates() ? "mod_s2s_dialback: {}" : "",
+                        settings.archives() != ServerSettings.Archives.OFF));
         rostersCreated = false;
-        startAgain();
     }
 
     /**
@@ -258,42 +238,7 @@ public final class EjabberdServer implements XmppBenchmarkServer {
     }
 
     @Override
-    public ServerSettings settings() {
-        return settings;
-    }
-
-    @Override
     public Path archiveFile() {
         return directory.resolve("ejabberd.sqlite");
-    }
-
-    @Override
-    public void shutDown() throws IOException {
-        process.stop();
-    }
-
-    @Override
-    public void stop() throws IOException {
-        process.kill();
-    }
-
-    @Override
-    public List<Long> processes() {
-        return process.ids();
-    }
-
-    @Override
-    public InetSocketAddress clients() {
-        return new InetSocketAddress(settings.host(0), CLIENTS);
-    }
-
-    @Override
-    public InetSocketAddress webSockets() {
-        return new InetSocketAddress(settings.host(0), WEB);
-    }
-
-    @Override
-    public InetSocketAddress components() {
-        return new InetSocketAddress(settings.host(0), COMPONENTS);
     }
 }

@@ -1,50 +1,31 @@
 package org.trestle.deploy.bench.server;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Locale;
 import javax.crypto.Mac;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
-import org.trestle.deploy.bench.ServerProcess;
 
 /** Runs Debian's Prosody with its usual modules. */
-public final class ProsodyServer implements XmppBenchmarkServer {
+public final class ProsodyServer extends PeerXmppServer {
     private static final int CLIENTS = 26222;
     private static final int COMPONENTS = 26223;
     private static final int WEB = 26443;
     private static final int SCRAM_ITERATIONS = 10_000;
 
-    private final Path directory;
-    private final ServerSettings settings;
-    private final ServerProcess process = new ServerProcess();
-
     public ProsodyServer(Path directory, ServerSettings settings) {
-        this.settings = settings;
-        this.directory = directory;
+        super("Prosody", new Ports(CLIENTS, COMPONENTS, WEB), directory, settings);
     }
 
     @Override
-    public String name() {
-        return "Prosody";
-    }
-
-    @Override
-    public String version() {
-        return ServerProcess.outputOrEmpty("dpkg-query", "-W", "-f", "${Version}", "prosody");
-    }
-
-    @Override
-    public void start() throws IOException {
-        ServerProcess.recreateDirectory(directory);
+    void configure(BenchmarkCertificate keys) throws IOException {
         // Write the accounts in Prosody's own format: one file per user, in the domain's directory.
         Path accounts = Files.createDirectories(
                 directory.resolve("data/" + settings.domain().replace(".", "%2e") + "/accounts"));
@@ -56,9 +37,6 @@ public final class ProsodyServer implements XmppBenchmarkServer {
         for (int i = 0; settings.singleAddress() && i < RosterBenchmarkAccounts.COUNT; i++) {
             Files.writeString(rosters.resolve(RosterBenchmarkAccounts.name(i) + ".dat"), roster(i));
         }
-        Path key = directory.resolve("bench.key");
-        Path certificate = directory.resolve("bench.crt");
-        SelfSignedCertificate.create(key, certificate, settings.domain());
         Path config = directory.resolve("prosody.cfg.lua");
         Files.writeString(
                 config,
@@ -96,12 +74,13 @@ public final class ProsodyServer implements XmppBenchmarkServer {
                   component_secret = "%7$s"
                 Component "%9$s" "muc"
                   muc_room_cache_size = 100000
+                  modules_enabled = { %14$s }
                 """,
                         directory,
                         CLIENTS,
                         COMPONENTS,
-                        key,
-                        certificate,
+                        keys.key(),
+                        keys.certificate(),
                         settings.domain(),
                         SECRET,
                         WEB,
@@ -113,8 +92,8 @@ public final class ProsodyServer implements XmppBenchmarkServer {
                         },
                         settings.host(0),
                         settings.federates() ? "'dialback'" : "",
-                        settings.federates() ? "" : "'s2s'"));
-        startAgain();
+                        settings.federates() ? "" : "'s2s'",
+                        settings.archives() == ServerSettings.Archives.OFF ? "" : "'muc_mam'"));
     }
 
     @Override
@@ -166,42 +145,7 @@ public final class ProsodyServer implements XmppBenchmarkServer {
     }
 
     @Override
-    public ServerSettings settings() {
-        return settings;
-    }
-
-    @Override
     public Path archiveFile() {
         return directory.resolve("data/prosody.sqlite");
-    }
-
-    @Override
-    public void shutDown() throws IOException {
-        process.stop();
-    }
-
-    @Override
-    public void stop() throws IOException {
-        process.kill();
-    }
-
-    @Override
-    public List<Long> processes() {
-        return process.ids();
-    }
-
-    @Override
-    public InetSocketAddress clients() {
-        return new InetSocketAddress(settings.host(0), CLIENTS);
-    }
-
-    @Override
-    public InetSocketAddress webSockets() {
-        return new InetSocketAddress(settings.host(0), WEB);
-    }
-
-    @Override
-    public InetSocketAddress components() {
-        return new InetSocketAddress(settings.host(0), COMPONENTS);
     }
 }

@@ -16,6 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.ServerProcess;
+import org.trestle.node.shell.BuildInfo;
 
 /** Runs Trestle as a single node or as a cluster, with a new data directory. */
 public final class TrestleXmppServer implements XmppBenchmarkServer {
@@ -98,7 +99,8 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     @Override
     public String version() {
-        return "0.1, Java " + Runtime.version().feature();
+        BuildInfo build = BuildInfo.read(distribution.resolve("lib"));
+        return build.commit() == null ? "" : build.version();
     }
 
     @Override
@@ -132,6 +134,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         } else if (hasArchives()) {
             // The quota determines each sender's daily limit, which a fast machine could otherwise reach.
             runCommand(0, "", "store", "limits", "--archive", "64G");
+            awaitStore();
         }
         if (settings.federates()) {
             ServerSettings remote = settings.remote();
@@ -139,6 +142,19 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
             runCommand(0, "", "federation", "allow", domainOf(remote), "--route", remote.host(0), "--any-certificate");
             for (String limit : List.of("rate-kib", "total-rate-kib", "stored-mib", "total-stored-mib")) {
                 runCommand(0, "", "federation", "limit", limit, UNLIMITED);
+            }
+        }
+    }
+
+    /** Waits until every node accepts archived messages, which a node that has just joined may refuse. */
+    private void awaitStore() throws IOException {
+        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        for (int node = 0; node < nodes.size(); ) {
+            String status = runCommand(node, "", "store", "status", "--json");
+            if (status.contains("\"acceptsData\":true")) {
+                node++;
+            } else if (System.nanoTime() > deadline) {
+                throw new IOException("the store accepts no data: " + status);
             }
         }
     }

@@ -10,6 +10,7 @@ import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.trestle.deploy.bench.ServerProcess;
+import org.trestle.deploy.bench.server.BenchmarkCertificate;
 
 /** Runs coturn's {@code turnserver} in RFC-compliant mode, with one relay thread and the same port range as Trestle. */
 final class CoturnServer implements TurnBenchmarkServer {
@@ -68,7 +69,8 @@ final class CoturnServer implements TurnBenchmarkServer {
     public void start() throws IOException {
         Files.createDirectories(directory);
         process.start(
-                CpuAffinity.first(command(BenchmarkCertificate.in(directory)).toArray(String[]::new)),
+                CpuAffinity.first(command(BenchmarkCertificate.create(directory, "bench.local"))
+                        .toArray(String[]::new)),
                 directory.resolve("log"));
         process.awaitPort(plain());
     }

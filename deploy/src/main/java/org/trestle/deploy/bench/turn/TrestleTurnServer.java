@@ -11,6 +11,7 @@ import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.trestle.deploy.bench.ServerProcess;
+import org.trestle.node.shell.BuildInfo;
 
 /** Runs Trestle's standalone relay with {@code trestle turn --config FILE}. */
 final class TrestleTurnServer implements TurnBenchmarkServer {
@@ -39,7 +40,7 @@ final class TrestleTurnServer implements TurnBenchmarkServer {
 
     @Override
     public String version() {
-        return "0.1, Java " + Runtime.version().feature();
+        return BuildInfo.read(distribution.resolve("lib")).version();
     }
 
     @Override

@@ -14,6 +14,7 @@ import org.trestle.deploy.bench.Workload;
 /** The entry point of {@code deploy/bench turn}. */
 public final class TurnBench {
     private static final String NAME = "turn";
+    private static final String SINGLE_PACKETS = "single packets, 160 bytes, to peers";
     private static final String TITLE = "TURN benchmark: CPU, latency and memory";
 
     // The keys under which the results record the measurement conditions: host, Java version and duration.
@@ -30,7 +31,7 @@ public final class TurnBench {
 
     private static final String PREFACE = """
             Measured with `deploy/bench turn` on %s, Java %s. %s, with %s s per packet workload. \
-            See the [method](../reference/benchmarks.md#turn).""";
+            The method is in `docs/reference/benchmarks.md`.""";
 
     private static final String USAGE = """
             usage: deploy/bench turn [--rounds N] [--seconds N] [--alone] [--coturn PROGRAM]... [--only WORDS]... [--output DIR] [--redraw]
@@ -40,7 +41,7 @@ public final class TurnBench {
               --coturn PROGRAM  also measure this turnserver; the environment variable COTURN has the same effect.
                                 Debian's coturn and one in /usr/local/bin or on the PATH are measured by default
               --only WORDS      run only the workloads whose titles contain these words
-              --output DIR      directory for the page and the chart (default docs/bench)
+              --output DIR      directory for the page and the chart (default deploy/target/bench)
               --redraw          regenerate the page and the chart from DIR/turn.tsv without measuring
             """;
 
@@ -53,7 +54,7 @@ public final class TurnBench {
         private boolean peers = true;
         private boolean redraw;
         private final List<Path> coturns = new ArrayList<>();
-        private Path output = Path.of("docs/bench");
+        private Path output = Path.of("deploy/target/bench");
         private final List<String> only = new ArrayList<>();
 
         private Options(List<String> arguments) {
@@ -103,6 +104,13 @@ public final class TurnBench {
         BenchmarkRunner.write(directory, NAME, TITLE, preface, results);
     }
 
+    /** Measures single UDP packets once, on Trestle and on the installed coturn. */
+    public static Results measureSinglePackets(Path distribution, Path scratch, int seconds) throws IOException {
+        List<String> options =
+                List.of("--rounds", "1", "--seconds", Integer.toString(seconds), "--only", SINGLE_PACKETS);
+        return measured(distribution, scratch, new Options(options));
+    }
+
     private static Results measured(Path distribution, Path scratch, Options options) throws IOException {
         CpuAffinity.pinToOtherCores();
         List<TurnBenchmarkServer> servers = new ArrayList<>();
@@ -138,7 +146,7 @@ public final class TurnBench {
         RelayWorkload.Seconds first = new RelayWorkload.Seconds(20, measured);
         RelayWorkload.Seconds later = new RelayWorkload.Seconds(5, measured);
         List<Workload<TurnBenchmarkServer>> all = new ArrayList<>();
-        all.add(udp("single packets, 160 bytes, to peers", 256, 1, 160, true, first, SINGLE_PACKET_TARGET_MICROS));
+        all.add(udp(SINGLE_PACKETS, 256, 1, 160, true, first, SINGLE_PACKET_TARGET_MICROS));
         all.add(udp("single packets, 160 bytes, to clients", 256, 1, 160, false, later, SINGLE_PACKET_TARGET_MICROS));
         all.add(udp("runs of 4, 160 bytes, to peers", 256, 4, 160, true, later, RUNS_OF_4));
         all.add(udp("single packets, 1200 bytes, to peers", 256, 1, 1200, true, later, SINGLE_PACKET_TARGET_MICROS));

@@ -39,7 +39,7 @@ public final class EdgeBench {
               --connections N  idle connections (default 10000)
               --warm-up N      seconds of messages through the edge before the measurement (default 20)
               --rounds N       rounds of 12 s; the median is reported (default 5)
-              --page FILE      also write the result to FILE, such as docs/bench/edge.md
+              --page FILE      also write the result to FILE
             """;
 
     private EdgeBench() {}
@@ -248,7 +248,7 @@ public final class EdgeBench {
                 """
                 # The cost of an edge
 
-                `deploy/bench edge --page docs/bench/edge.md` writes this page.
+                `deploy/bench edge --page FILE` writes this page.
 
                 %s
 

@@ -29,7 +29,7 @@ public final class XmppBench {
 
     private static final String PREFACE = """
             Measured with `deploy/bench xmpp`. %s, with %s s per workload. The load generator and the servers share %s cores.%s \
-            See the [method](../reference/benchmarks.md#xmpp).""";
+            The method is in `docs/reference/benchmarks.md`.""";
 
     private static final String USAGE = """
             usage: deploy/bench xmpp [OPTION]...
@@ -41,7 +41,7 @@ public final class XmppBench {
               --name NAME    base name of the output files (default xmpp)
               --only WORDS   run only the workloads whose titles contain these words
               --server NAME  measure only the server with this name in the table
-              --output DIR   directory for the page and the chart (default docs/bench)
+              --output DIR   directory for the page and the chart (default deploy/target/bench)
               --redraw       regenerate the page and the chart from DIR/NAME.tsv without measuring
             """;
 
@@ -56,7 +56,7 @@ public final class XmppBench {
         private boolean redraw;
         private @Nullable Path baseline;
         private String name = "xmpp";
-        private Path output = Path.of("docs/bench");
+        private Path output = Path.of("deploy/target/bench");
         private final List<String> only = new ArrayList<>();
         private final List<String> servers = new ArrayList<>();
 

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.deploy.bench.server.BenchmarkCertificate;
 
 /** Uses stub programs that print a version and options as coturn does. */
 final class CoturnFinderTest {

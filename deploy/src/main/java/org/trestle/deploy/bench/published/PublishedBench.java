@@ -1,0 +1,150 @@
+package org.trestle.deploy.bench.published;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.trestle.deploy.bench.BenchmarkArguments;
+import org.trestle.deploy.bench.BenchmarkRunner;
+import org.trestle.deploy.bench.HostDescription;
+import org.trestle.deploy.bench.Results;
+import org.trestle.deploy.bench.conference.ConferenceBench;
+import org.trestle.deploy.bench.turn.TurnBench;
+import org.trestle.node.shell.BuildInfo;
+
+/** The entry point of {@code deploy/bench published}. */
+public final class PublishedBench {
+    /** The fact that names the column of an earlier release. */
+    static final String BASELINE = "baseline";
+
+    private static final String USAGE = """
+            usage: deploy/bench published [OPTION]...
+            Measures the published workloads, and after each one updates docs/bench and the table in README.md.
+              --only LIST        workloads, separated by commas: failover, chat, meetings, relay (default all)
+              --baseline DIR     also measure the chat on the distribution of an earlier release
+              --baseline-name N  the version of that release, for the heading of its column
+              --trial DIR        check the setup with tiny sizes, and write the pages to DIR instead of the checkout
+              --redraw           regenerate the pages from the result files without measuring
+            """;
+
+    /** The sizes and durations of a trial. They precede the published ones, and the first value of an option counts. */
+    private static final String TRIAL = "--storm-sessions 50 --chat-clients 20 --meetings 4 --warm-up 1 --seconds 1";
+
+    private final Path distribution;
+    private final Path scratch;
+    private final List<String> only;
+    private final String baseline;
+    private final String baselineName;
+    private final String trial;
+    private final boolean redraw;
+
+    private PublishedBench(Path distribution, Path scratch, BenchmarkArguments arguments) {
+        this.distribution = distribution;
+        this.scratch = scratch;
+        only = arguments.choices(
+                "--only",
+                Arrays.stream(PublishedWorkload.values())
+                        .map(PublishedWorkload::id)
+                        .toArray(String[]::new));
+        baseline = arguments.text("--baseline", "");
+        baselineName = "Trestle " + arguments.text("--baseline-name", "baseline");
+        trial = arguments.text("--trial", "");
+        redraw = arguments.flag("--redraw");
+        arguments.requireConsumed();
+        if (!baseline.isEmpty() && !Files.isExecutable(Path.of(baseline, "bin/trestle"))) {
+            throw new IllegalArgumentException(
+                    "--baseline needs a distribution, but " + baseline + " has no bin/trestle");
+        }
+    }
+
+    /**
+     * Runs the benchmark. The arguments are the distribution, a directory for the servers' data, and the options. The
+     * exit status is 2 for invalid options, and 1 if a measurement failed.
+     */
+    public static void main(String[] arguments) throws IOException {
+        BenchmarkArguments options = new BenchmarkArguments(List.of(arguments).subList(2, arguments.length));
+        if (options.flag("--help")) {
+            System.out.print(USAGE);
+            return;
+        }
+        try {
+            System.exit(new PublishedBench(Path.of(arguments[0]), Path.of(arguments[1]), options).run() ? 0 : 1);
+        } catch (IllegalArgumentException invalid) {
+            System.err.print("bench: " + invalid.getMessage() + "\n" + USAGE);
+            System.exit(2);
+        }
+    }
+
+    private boolean run() throws IOException {
+        Path checkout = trial.isEmpty() ? Path.of("") : copyPages(Path.of(""), Path.of(trial));
+        new PublishedPages(checkout).write(); // Finds an unusable file before minutes are spent on measuring.
+        if (redraw) {
+            return true;
+        }
+        String commit = BuildInfo.read(distribution.resolve("lib")).commit();
+        if (commit == null) {
+            throw new IllegalArgumentException("a published result must name its commit; build in a Git checkout");
+        }
+        boolean succeeded = true;
+        for (PublishedWorkload workload : PublishedWorkload.values()) {
+            if (only.contains(workload.id())) {
+                succeeded &= publish(workload, commit, checkout);
+            }
+        }
+        return succeeded;
+    }
+
+    /** Measures a workload. Its earlier results stay if Trestle itself could not be measured. */
+    private boolean publish(PublishedWorkload workload, String commit, Path checkout) throws IOException {
+        System.out.println("\n" + workload.title + ", commit " + commit);
+        String loadBefore = HostDescription.loadAverage();
+        Results results = measure(workload).withoutTargets();
+        results.note("commit", commit);
+        results.note(
+                "host",
+                HostDescription.describe() + ", Java " + Runtime.version().feature());
+        results.note("load", loadBefore + " before and " + HostDescription.loadAverage() + " after");
+        if (results.servers().contains(baselineName)) {
+            results.note(BASELINE, baselineName);
+        }
+        System.out.println("\n" + results.table() + PublishedPages.comparisonWithBaseline(results));
+        String trestle = PublishedPages.trestle(results);
+        if (results.rows().stream().anyMatch(row -> row.failures().containsKey(trestle))) {
+            System.out.println("bench: the earlier results stay; to try again, use --only " + workload.id());
+            return false;
+        }
+        BenchmarkRunner.writeResults(checkout.resolve(PublishedPages.RESULTS), workload.id(), results);
+        new PublishedPages(checkout).write();
+        return results.rows().stream().allMatch(row -> row.failures().isEmpty());
+    }
+
+    private Results measure(PublishedWorkload workload) throws IOException {
+        List<String> options =
+                new ArrayList<>(List.of(((trial.isEmpty() ? "" : TRIAL + " ") + workload.options).split(" ")));
+        if (workload == PublishedWorkload.RELAY) {
+            return TurnBench.measureSinglePackets(
+                    distribution, scratch, new BenchmarkArguments(options).number("--seconds", 1, 1));
+        }
+        options.addAll(
+                List.of("--archives", "--only", workload == PublishedWorkload.FAILOVER ? "storm" : workload.id()));
+        if (workload == PublishedWorkload.CHAT && !baseline.isEmpty()) {
+            options.addAll(List.of("--baseline", baseline, "--baseline-name", baselineName));
+        }
+        return ConferenceBench.plan(distribution, scratch, new BenchmarkArguments(options))
+                .run();
+    }
+
+    static Path copyPages(Path checkout, Path directory) throws IOException {
+        Files.createDirectories(directory.resolve(PublishedPages.RESULTS));
+        List<String> files = new ArrayList<>(List.of(PublishedPages.README));
+        for (PublishedWorkload workload : PublishedWorkload.values()) {
+            files.add(PublishedPages.RESULTS + "/" + workload.id() + ".tsv");
+        }
+        for (String file : files) {
+            Files.writeString(directory.resolve(file), Files.readString(checkout.resolve(file)));
+        }
+        return directory;
+    }
+}

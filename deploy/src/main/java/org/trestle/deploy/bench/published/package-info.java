@@ -1,0 +1,5 @@
+/** Measures the published figures, and generates the result page and the table in the README. */
+@NullMarked
+package org.trestle.deploy.bench.published;
+
+import org.jspecify.annotations.NullMarked;

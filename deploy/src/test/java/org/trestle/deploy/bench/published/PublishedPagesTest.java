@@ -1,0 +1,60 @@
+package org.trestle.deploy.bench.published;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.trestle.deploy.bench.BenchmarkRunner;
+import org.trestle.deploy.bench.Results;
+
+final class PublishedPagesTest {
+    private static final Path CHECKOUT = Path.of("..");
+    private static final String STALE = " is stale; run: deploy/bench published --redraw";
+
+    @Test
+    void theReadmeAndTheResultPageMatchTheResultFiles() throws IOException {
+        PublishedPages pages = new PublishedPages(CHECKOUT);
+        assertEquals(pages.readme(), Files.readString(CHECKOUT.resolve(PublishedPages.README)), "the README" + STALE);
+        assertEquals(
+                pages.page(), Files.readString(CHECKOUT.resolve(PublishedPages.PAGE)), PublishedPages.PAGE + STALE);
+    }
+
+    @Test
+    void everyResultNamesItsCommitAndConditions() throws IOException {
+        for (PublishedWorkload workload : PublishedWorkload.values()) {
+            Results results = BenchmarkRunner.read(CHECKOUT.resolve(PublishedPages.RESULTS), workload.id());
+            assertTrue(results.fact("commit").matches("[0-9a-f]{8,}(-dirty)?"), workload.id());
+            String conditions = results.fill(workload.conditions + " {host} {load}");
+            assertFalse(conditions.contains("?"), conditions);
+        }
+    }
+
+    @Test
+    void theReadmeShowsABetterPeerAndAFailedOneButNotTheEarlierRelease(@TempDir Path checkout) throws IOException {
+        PublishedBench.copyPages(CHECKOUT, checkout);
+        Files.writeString(checkout.resolve(PublishedPages.RESULTS).resolve("chat.tsv"), """
+                fact|baseline|Trestle 0.3.0
+                server|Trestle 0.3.0
+                server|Trestle, three nodes
+                server|Prosody
+                server|ejabberd
+                workload|Chat|saturated, CPU µs/message
+                sample|Trestle 0.3.0|100|9,000 messages/s
+                sample|Trestle, three nodes|210|4,000 messages/s; server 1 core
+                sample|ejabberd|150|5,000 messages/s; server 1 core
+                failed|Prosody|a timeout
+                """.replace('|', '\t'));
+
+        PublishedPages pages = new PublishedPages(checkout);
+
+        String row = "| Chat at saturation: CPU per message | 210 µs at 4,000/s "
+                + "| ejabberd **150 µs** at 5,000/s, Prosody not measured |\n";
+        assertTrue(pages.readme().contains(row), pages.readme());
+        assertTrue(pages.page().contains("Trestle 0.3.0, the CPU time per message differs by +110.0 %"), pages.page());
+    }
+}
