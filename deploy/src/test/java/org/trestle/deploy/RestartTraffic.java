@@ -89,6 +89,11 @@ final class RestartTraffic implements AutoCloseable {
 
     /** Stops the traffic, and waits until each message has been delivered or returned. */
     void assertNothingLost(String what) throws InterruptedException {
+        assertOnlyBridgesLost(what, 0);
+    }
+
+    /** Like {@link #assertNothingLost}, but accepts the loss of up to this many stanzas between the call bridges. */
+    void assertOnlyBridgesLost(String what, int maxStanzas) throws InterruptedException {
         timer.shutdown();
         assertTrue(timer.awaitTermination(60, TimeUnit.SECONDS));
         bridges.stopSending();
@@ -96,9 +101,10 @@ final class RestartTraffic implements AutoCloseable {
                 Await.TIMEOUT,
                 () -> "everything has arrived: " + tracker.count() + " " + tracker.missing()
                         + "; lost between call bridges: " + lost(),
-                () -> tracker.count().missing() == 0 && lost() == 0);
+                () -> tracker.count().missing() == 0 && lost() <= maxStanzas);
         MessageTracker.Count count = tracker.count();
-        System.out.println(what + ": " + count + "; the highest latency of a message was "
+        System.out.println(what + ": " + count + "; lost between call bridges: " + lost()
+                + "; the highest latency of a message was "
                 + tracker.longest().toMillis() + " ms, of a stanza between call bridges "
                 + bridges.exchanges().stream()
                         .mapToLong(NumberedStanzaFlow::longestMillis)

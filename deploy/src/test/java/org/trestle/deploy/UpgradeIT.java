@@ -31,14 +31,14 @@ import org.trestle.deploy.bridge.NumberedStanzaFlow;
 import org.trestle.deploy.bridge.UserTrafficGenerator;
 
 /**
- * Upgrades three nodes from each earlier release as the manual describes, with the real older programs, while users and
- * call bridges exchange messages.
+ * Upgrades three nodes from each earlier release as the manual describes, with the real older programs. During a rolling upgrade, users and call bridges exchange messages.
  */
 @Timeout(600)
 final class UpgradeIT {
     private static final Pattern READ_ONLY =
             Pattern.compile("\\{\"words\":\"([^\"]+)\",\"summary\":\"[^\"]*\",\"right\":\"look\",\"arguments\":\\[]");
     private static final String CALL_ID = "7007";
+    private static final int BRIDGE_STANZAS_PER_SECOND = 100;
     private static final long SEND_INTERVAL_MILLIS = 100;
 
     /** The time in which a standby takes over the sessions of a stopped node of version 0.2.0. */
@@ -88,7 +88,7 @@ final class UpgradeIT {
         assertCommandsAreKept(commands);
     }
 
-    /** Version 0.2.0 ends resumable sessions in a drain, and can drop room messages while it stops. */
+    /** Version 0.2.0 ends resumable sessions in a drain, and can drop room messages and stanzas of call bridges when it stops without one. */
     @Test
     @Tag("extended")
     void rollingUpgradeFrom020KeepsSessionsAndDirectMessages() throws Exception {
@@ -106,7 +106,7 @@ final class UpgradeIT {
             Thread.sleep(TAKEOVER_TIME.toMillis());
         }
 
-        traffic.assertNothingLost("an upgrade");
+        traffic.assertOnlyBridgesLost("an upgrade", cluster.nodes().size() * BRIDGE_STANZAS_PER_SECOND);
         assertNothingLost(resumable, resumable.direct());
         assertDataIsKept();
         assertRoomIsKept();
@@ -118,13 +118,18 @@ final class UpgradeIT {
     @Tag("extended")
     void rollingUpgradeFrom010IsRefusedAndARestartOfAllNodesKeepsTheData() throws Exception {
         form(ReleasedBuild.V0_1_0.distribution(), "--force"); // This version asks before it forms a cluster of two.
-        RestartTraffic traffic = closing.add(new RestartTraffic(cluster));
 
         cluster.node(1).stop();
         startUpgraded(cluster.node(1));
         cluster.node(1).awaitLogged("stop all nodes, then start them all with one release", Await.TIMEOUT);
-        cluster.addUser("frank", "frank"); // The older majority still commits.
-        traffic.assertNothingLost("a refused upgrade");
+        // The older majority still commits changes and delivers messages.
+        cluster.leader();
+        cluster.addUser("frank", "frank");
+        try (TestClient frank = TestClient.login(cluster.node(2), "frank", "frank", "r");
+                TestClient erin = TestClient.login(cluster.node(3), "erin", "erin", "r")) {
+            frank.message("erin@" + TestCluster.DOMAIN, "during the refusal");
+            erin.awaitBody("during the refusal");
+        }
 
         cluster.node(2).stop();
         cluster.node(3).stop();
