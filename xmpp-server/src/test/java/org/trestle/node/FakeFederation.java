@@ -26,8 +26,8 @@ final class FakeFederation implements FederationAdminOperations {
                 List.of(),
                 null,
                 List.of(
-                        new LinkStatus(partner, true, 2, 900, null),
-                        new LinkStatus(new DomainPair("example.com", "example.net"), false, 0, 0, EXPIRED)),
+                        new LinkStatus(partner, true, 2, 900, null, ""),
+                        new LinkStatus(new DomainPair("example.com", "example.net"), false, 0, 0, EXPIRED, "")),
                 List.of(new FederationStatus.StreamStatus(
                         partner,
                         true,

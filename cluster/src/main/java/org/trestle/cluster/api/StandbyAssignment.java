@@ -1,5 +1,6 @@
 package org.trestle.cluster.api;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -27,6 +28,11 @@ public interface StandbyAssignment {
         }
 
         @Override
+        public List<Standby> majority() {
+            return List.of();
+        }
+
+        @Override
         public CompletionStage<Void> confirmStandby(Standby standby) {
             return CompletableFuture.completedFuture(null);
         }
@@ -42,6 +48,13 @@ public interface StandbyAssignment {
      * every change, in order, on the apply thread. The listener must not block.
      */
     ListenerRegistration onStandbyChange(Consumer<@Nullable Standby> listener);
+
+    /**
+     * Returns the nodes that form a majority together with this node, for state that must survive the loss of any
+     * minority: the designated standby, followed by other members that accept replicas. The list is shorter if too few
+     * members do.
+     */
+    List<Standby> majority();
 
     /** Records that the standby has a complete replica. Completes when that is committed. */
     CompletionStage<Void> confirmStandby(Standby standby);

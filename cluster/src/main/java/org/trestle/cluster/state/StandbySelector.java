@@ -1,12 +1,13 @@
 package org.trestle.cluster.state;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
@@ -93,19 +94,32 @@ public final class StandbySelector implements StandbyAssignment {
         if (current != null && acceptsReplicas(current.node()) && epochs.epoch(current.node()) == current.epoch()) {
             return current;
         }
-        List<NodeId> others = new ArrayList<>();
-        for (MemberRecord member : state.members()) {
-            if (acceptsReplicas(member.id()) && !member.id().equals(own)) {
-                others.add(member.id());
-            }
+        return candidates().findFirst().orElse(null);
+    }
+
+    /** Returns the other members that accept replicas, in the order of their IDs, starting after this node. */
+    private Stream<Standby> candidates() {
+        NodeId own = self.get();
+        return state.members().stream()
+                .map(MemberRecord::id)
+                .filter(node -> !node.equals(own) && acceptsReplicas(node))
+                .sorted(Comparator.comparing((NodeId node) -> node.compareTo(own) < 0)
+                        .thenComparing(Comparator.naturalOrder()))
+                .map(this::current);
+    }
+
+    @Override
+    public List<Standby> majority() {
+        synchronized (choosing) {
+            Standby first = standby;
+            return first == null
+                    ? List.of()
+                    : Stream.concat(
+                                    Stream.of(first),
+                                    candidates().filter(other -> !other.node().equals(first.node())))
+                            .limit(Math.max(1, state.members().size() / 2))
+                            .toList();
         }
-        others.sort(null);
-        return others.stream()
-                .filter(other -> other.compareTo(own) > 0)
-                .findFirst()
-                .or(() -> others.stream().findFirst())
-                .map(this::current)
-                .orElse(null);
     }
 
     /**

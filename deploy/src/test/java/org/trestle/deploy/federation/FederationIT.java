@@ -173,6 +173,31 @@ final class FederationIT {
         }
     }
 
+    /** Each backlog is several seconds' worth of the peer's rate limit, and outlasts the queue's timeout. */
+    @Order(4)
+    @ParameterizedTest
+    @CsvSource({"prosody.example, 100", "ejabberd.example, 600"})
+    void aBacklogForAPeerWithARateLimitArrivesOnceAndInOrder(String domain, int messages) throws Exception {
+        try (RawClient alice = site.localUser("node2", "alice", DOMAIN);
+                RawClient bob = site.remoteUser("bob", domain)) {
+            exchange(alice, bob);
+            site.console("xmpp federation limit queue-seconds 4");
+            for (int i = 0; i < messages; i++) {
+                alice.write("<message to='" + bob.jid() + "' type='chat'><body>" + i + " " + "x".repeat(2_000)
+                        + "</body></message>");
+            }
+            for (int i = 0; i < messages; i++) {
+                assertEquals(Integer.toString(i), bob.await("(?<=<body>)\\d+(?= )"));
+            }
+            alice.write(chat(bob.jid(), "end"));
+            assertEquals("end", bob.await("(?<=<body>)\\w+(?=[ <])"));
+            bob.write(chat(alice.jid(), "done"));
+            assertEquals("<body>done", alice.await("<body>done|<error"));
+        } finally {
+            site.console("xmpp federation limit queue-seconds 60");
+        }
+    }
+
     @Order(5)
     @Test
     void theDiagnosisKnowsTheRecordsAndTheDomainsThatDoNotFederate() {

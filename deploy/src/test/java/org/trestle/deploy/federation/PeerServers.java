@@ -13,7 +13,8 @@ import org.trestle.deploy.federation.FederationCa.Kind;
 
 /**
  * Starts Prosody and ejabberd. Each hosts one domain per kind of certificate, and one that has only direct TLS. Each domain has
- * the users {@link #USERS}. Prosody requires valid certificates, and ejabberd also accepts dialback alone.
+ * the users {@link #USERS}. Prosody requires valid certificates, and ejabberd also accepts dialback alone. Both
+ * apply the rate limits that Debian's configuration defines.
  */
 final class PeerServers {
     static final List<String> PEERS = List.of("prosody", "ejabberd");
@@ -66,7 +67,8 @@ final class PeerServers {
                 data_path = "%s"
                 certificates = "%s"
                 log = { %s = "*console" }
-                modules_enabled = { "roster", "saslauth", "tls", "dialback", "disco", "pep", "ping", "smacks", "s2s_bidi" }
+                modules_enabled = { "roster", "saslauth", "tls", "dialback", "disco", "pep", "ping", "smacks", "s2s_bidi", "limits" }
+                limits = { c2s = { rate = "10kb/s" }, s2sin = { rate = "30kb/s" } }
                 modules_disabled = { "posix" }
                 authentication = "internal_plain"
                 c2s_require_encryption = false
@@ -121,10 +123,12 @@ final class PeerServers {
                 s2s_use_starttls: required
                 s2s_max_retry_delay: 1
                 acme: { auto: false }
+                shaper: { normal: { rate: 3000, burst_size: 20000 }, fast: 200000 }
+                shaper_rules: { c2s_shaper: normal, s2s_shaper: fast }
                 listen:
-                  - { port: 5222, module: ejabberd_c2s }
-                  - { port: 5269, module: ejabberd_s2s_in }
-                  - { port: %d, module: ejabberd_s2s_in, tls: true }
+                  - { port: 5222, module: ejabberd_c2s, shaper: c2s_shaper, max_stanza_size: 262144 }
+                  - { port: 5269, module: ejabberd_s2s_in, shaper: s2s_shaper, max_stanza_size: 524288 }
+                  - { port: %d, module: ejabberd_s2s_in, shaper: s2s_shaper, max_stanza_size: 524288, tls: true }
                 modules:
                   mod_caps: {}
                   mod_disco: {}

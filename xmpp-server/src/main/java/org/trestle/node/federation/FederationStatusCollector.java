@@ -105,7 +105,7 @@ final class FederationStatusCollector {
                     Long.toString(stream.sent()),
                     Long.toString(stream.received()),
                     Integer.toString(link == null ? 0 : link.queuedStanzas()),
-                    ""));
+                    link == null ? "" : link.backlog()));
         }
         for (LinkStatus link : links.values()) {
             ConnectionStepResult failure = link.failure();

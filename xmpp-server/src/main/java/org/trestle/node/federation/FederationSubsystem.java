@@ -120,9 +120,14 @@ public final class FederationSubsystem implements Subsystem {
                 .forEach(link -> found.add(new DiagnosticFinding(
                         Layer.NETWORK,
                         Set.of(),
-                        "the link from " + link.local() + " to " + link.remote() + " is down on " + link.node() + ": "
+                        "the link from " + link.local() + " to " + link.remote()
+                                + (link.state().equals("up") ? " is slow on " : " is down on ") + link.node() + ": "
                                 + link.problem(),
-                        "run \"probe server " + link.remote() + " --from " + link.local() + "\" on that node")));
+                        link.state().equals("up")
+                                ? "ask the operator of " + link.remote()
+                                        + " to check that server and its rate limit for other servers"
+                                : "run \"probe server " + link.remote() + " --from " + link.local()
+                                        + "\" on that node")));
         return found;
     }
 }

@@ -1,5 +1,7 @@
 package org.trestle.xmpp.server;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -9,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
+import java.security.SecureRandom;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,6 +45,7 @@ import org.trestle.xmpp.federation.Federation;
 import org.trestle.xmpp.federation.FederationSettings;
 import org.trestle.xmpp.federation.FederationStatus;
 import org.trestle.xmpp.federation.connect.RemoteServerDialer;
+import org.trestle.xmpp.federation.link.LinkConnector;
 import org.trestle.xmpp.federation.policy.FederationMode;
 import org.trestle.xmpp.federation.policy.FederationStore;
 import org.trestle.xmpp.federation.stream.FederationTls;
@@ -73,6 +78,9 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
 
     volatile boolean directTls;
 
+    /** Connects the links of the sites that are started from now on. */
+    LinkConnector connector = LinkConnector.NETWORK;
+
     private final EventLoopGroup loops = NettyTransportSelector.group(2, "federation-test");
     private final Map<String, Site> sites = new ConcurrentHashMap<>();
 
@@ -88,6 +96,14 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
 
     static <T> T await(CompletionStage<T> stage) throws Exception {
         return stage.toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    static void awaitCondition(String goal, Callable<Boolean> condition) throws Exception {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.TIMEOUT_SECONDS);
+        while (!condition.call()) {
+            assertTrue(System.nanoTime() - deadline < 0, "timed out until " + goal);
+            Thread.sleep(10);
+        }
     }
 
     /** Returns the specification of a valid certificate for a domain and its room service. */
@@ -208,7 +224,9 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
                             tls,
                             FederatedNetwork.this,
                             ConnectionResourceBudgets.standalone(),
-                            ProxyProtocol.none()));
+                            ProxyProtocol.none(),
+                            connector,
+                            new SecureRandom()));
             return await(XmppServer.open(
                     xmpp,
                     capabilities,

@@ -2,31 +2,27 @@ package org.trestle.xmpp.federation.link;
 
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.federation.link.LinkOwnerNodeStore.Owner;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.session.FederationMeters.Event;
 import org.trestle.xmpp.federation.session.OutboundStream;
-import org.trestle.xmpp.jid.FullJid;
-import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stanza.StanzaCodec;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /**
  * One node's state for the outbound link from a local domain to a remote domain. The node may be the link's owner,
- * which connects to the remote server; the owner's standby, which holds a replica of the queue; or neither. Its role
+ * which connects to the remote server; a standby of the owner, which holds a replica of the queue; or neither. Its role
  * changes when a replicated table assigns the link to another node. Confined to the event loop.
  */
 final class DomainLink {
@@ -37,18 +33,11 @@ final class DomainLink {
     private static final Duration SETTLE_DELAY = Duration.ofMillis(100);
 
     /**
-     * When a link's owner fails, nodes without a replica of its queue wait this long before they claim the link. This
-     * lets the standby, which has the replica, claim it first.
-     */
-    private static final Duration STANDBY_PRIORITY = Duration.ofSeconds(2);
-
-    /**
      * How long this node relays stanzas to a link's new owner after it has handed the link over. Other nodes may not
      * know of the handover yet, and still send their stanzas here.
      */
     private static final Duration RELAY_PERIOD = Duration.ofSeconds(1);
 
-    private static final Duration REPLICA_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(90);
     private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
 
@@ -62,28 +51,17 @@ final class DomainLink {
     private final DomainPair pair;
     private final Principal creator;
     private final LinkFailoverBuffer buffer;
-
-    /**
-     * Outbound stanzas that result from Raft log entries, such as room messages. Every node computes them, but only the
-     * node that owns the link sends them. This node keeps those that the owner has not queued yet, in case it becomes
-     * the owner itself.
-     */
-    private final StanzaBuffer fromLog;
-
+    private final LinkForwarder forwarder;
+    private final LinkReplica replica;
+    private final LinkOwnership ownership;
     private final Set<StanzaSource> pausedSources = new LinkedHashSet<>(0);
-    private @Nullable Owner owner;
-    private @Nullable LinkSender sender;
-    private @Nullable OutboundQueue replica;
-    private @Nullable NodeId replicaSource;
-    private @Nullable OutboundStream reverseStream;
-    /** Whether the node that owns the link is unreachable, or the cluster has declared it lost. */
-    private boolean ownerLost;
 
-    private boolean ownerDeclaredLost;
-    private boolean committing;
+    /** The tokens of other nodes' requests for confirmation, which wait until the buffer is empty. */
+    private final Map<NodeId, Long> confirmationRequests = new LinkedHashMap<>(0);
+
+    private @Nullable LinkSender sender;
+    private @Nullable OutboundStream reverseStream;
     private int holds;
-    private long ownerLostNanos;
-    private long replicaNanos;
     private long relayUntilNanos;
     private long usedNanos;
     private long keptAliveUntilNanos;
@@ -96,7 +74,9 @@ final class DomainLink {
         this.pair = pair;
         this.creator = creator;
         this.buffer = new LinkFailoverBuffer(services);
-        this.fromLog = new StanzaBuffer(services.budget);
+        this.forwarder = new LinkForwarder(services, pair);
+        this.replica = new LinkReplica(services);
+        this.ownership = new LinkOwnership(services, pair, replica);
         this.usedNanos = services.federation.nanos();
         this.keptAliveUntilNanos = usedNanos;
         this.relayUntilNanos = usedNanos;
@@ -105,21 +85,20 @@ final class DomainLink {
     // The following methods send stanzas.
 
     /**
-     * Sends a stanza that this node has routed. {@code source} is paused while the link is congested. Returns true if
-     * the stanza was buffered; the link then completes {@code handled} once it has dispatched or bounced the stanza.
+     * Sends a stanza that this node has routed. {@code source} is paused while the link is congested. {@code handled}
+     * is completed when the stanza may be acknowledged to its sender.
      */
-    boolean submit(QueuedStanza stanza, @Nullable StanzaSource source, @Nullable CompletableFuture<Void> handled) {
+    void submit(QueuedStanza stanza, @Nullable StanzaSource source, @Nullable CompletableFuture<Void> handled) {
         usedNanos = stanza.queuedNanos();
         if (isReady() && buffer.isEmpty()) {
-            dispatch(stanza, source);
+            dispatch(stanza, source, handled);
         } else if (buffer.admits(stanza)) {
             buffer.add(stanza, handled);
             advance();
-            return true;
         } else {
             services.bounce(stanza, OutboundLinkDependencies.QUEUE_FULL);
+            LinkFailoverBuffer.complete(handled);
         }
-        return false;
     }
 
     /**
@@ -131,17 +110,20 @@ final class DomainLink {
         if (sender == null && holds == 0) {
             hold();
         }
+        NodeId owner = ownership.node();
         if (sender == null && owner != null && relayUntilNanos - services.federation.nanos() > 0) {
             // This node has just handed the link over, so relay the stanza to the new owner at once. The node that
             // forwarded it holds back its later stanzas only briefly, and this stanza must arrive before them.
-            services.cluster.bus().sendOrQueue(owner.node(), FederationFrameType.APPEND.with(stanza));
+            services.cluster.bus().sendOrQueue(owner, FederationFrameType.APPEND.with(stanza));
         } else {
             submit(stanza, null, null);
         }
     }
 
+    /** Resends a forwarded stanza that the bus has returned, together with all others that are unconfirmed. */
     void returned(QueuedStanza stanza) {
-        buffer.addReturned(stanza);
+        forwarder.drainTo(buffer::addReturned);
+        buffer.addReturned(stanza, null);
         if (holds == 0) {
             hold();
         }
@@ -155,33 +137,26 @@ final class DomainLink {
         usedNanos = queued.queuedNanos();
         if (sender != null) {
             sender.append(queued);
-        } else if ((replica == null ? owner == null || ownerLost : replica.isAheadInLog(queued))
-                && services.admits(queued, fromLog.bytes())) {
-            fromLog.add(queued);
+        } else if (replica.keepFromLog(queued, ownership.isOwnerRunning())) {
             advance();
         }
     }
 
     private boolean isReady() {
-        return holds == 0 && (sender != null || (owner != null && !ownerLost));
+        return holds == 0 && (sender != null || ownership.isOwnerRunning());
     }
 
-    private void dispatch(QueuedStanza stanza, @Nullable StanzaSource source) {
+    private void dispatch(
+            QueuedStanza stanza, @Nullable StanzaSource source, @Nullable CompletableFuture<Void> handled) {
+        boolean congested;
         if (sender != null) {
             sender.append(stanza);
-            if (source != null
-                    && sender.isConnected()
-                    && sender.queue().stanzas().bytes() > services.maxQueueBytes() / 4) {
-                pause(source);
-            }
-            return;
+            congested = sender.isConnected() && sender.queue().stanzas().bytes() > services.maxQueueBytes() / 4;
+            LinkFailoverBuffer.complete(handled);
+        } else {
+            congested = forwarder.forward(Objects.requireNonNull(ownership.node()), stanza, handled);
         }
-        NodeBus.SendResult result = services.cluster
-                .bus()
-                .sendOrQueue(Objects.requireNonNull(owner).node(), FederationFrameType.FORWARD.with(stanza));
-        if (result == NodeBus.SendResult.UNREACHABLE) {
-            services.bounce(stanza, OutboundLinkDependencies.QUEUE_FULL);
-        } else if (result == NodeBus.SendResult.CONGESTED && source != null) {
+        if (congested && source != null) {
             pause(source);
         }
     }
@@ -217,118 +192,114 @@ final class DomainLink {
      */
     private void advance() {
         if (isReady()) {
-            buffer.drainTo(stanza -> dispatch(stanza, null));
-        } else if (sender == null
-                && isWanted()
-                && (owner == null
-                        || (ownerLost && services.federation.nanos() - ownerLostNanos > STANDBY_PRIORITY.toNanos()))) {
-            claim();
+            buffer.drainTo((stanza, handled) -> dispatch(stanza, null, handled));
+            answerConfirmationRequests();
+        } else if (sender == null && isWanted()) {
+            ownership.claimIfVacant();
         }
+    }
+
+    private void answerConfirmationRequests() {
+        LinkSender current = sender;
+        if (current == null || !buffer.isEmpty()) {
+            return;
+        }
+        confirmationRequests.forEach((node, token) -> current.whenReplicated(() -> {
+            if (current.equals(sender) && services.cluster.hasValidLease()) {
+                services.cluster
+                        .bus()
+                        .sendOrQueue(
+                                node,
+                                FederationFrameType.CONFIRMED.about(pair.key()).writeLong(token));
+            }
+        }));
+        confirmationRequests.clear();
     }
 
     private boolean isWanted() {
-        return !buffer.isEmpty() || !fromLog.isEmpty() || isKeptAlive() || reverseStream() != null;
+        return !buffer.isEmpty() || replica.hasStanzasFromLog() || isKeptAlive() || reverseStream() != null;
     }
 
-    // The following methods claim and release ownership of the link.
-
-    private boolean hasOwnersReplica() {
-        return replica != null && owner != null && owner.node().equals(replicaSource);
-    }
-
-    private void claim() {
-        if (!committing
-                && services.cluster.serving()
-                && services.federation.connections().allows(pair.remote())) {
-            commit(services.owners.claim(pair, owner, services.cluster.self(), hasOwnersReplica()));
-        }
-    }
-
-    private void commit(CompletionStage<Tables.Outcome> change) {
-        committing = true;
-        services.claims
-                .watch(change)
-                .whenComplete((outcome, failure) -> services.federation.execute(() -> committing = false));
-    }
+    // The following methods follow the ownership of the link.
 
     void ownerChanged(@Nullable Owner next) {
-        if (next != null && owner != null && next.version() <= owner.version()) {
+        if (ownership.isOutdated(next)) {
             return;
         }
-        boolean continuesReplica = hasOwnersReplica();
-        if (owner != null) {
+        if (ownership.node() != null) {
             hold();
         }
-        owner = next;
-        relayUntilNanos = services.federation.nanos();
-        ownerLost = false;
-        ownerDeclaredLost = false;
-        if (next != null && next.node().equals(services.cluster.self())) {
-            becomeOwner(continuesReplica);
+        if (ownership.isOwnerLost() || (next != null && next.hasReplica())) {
+            forwarder.drainTo(buffer::addReturned);
         } else {
-            if (sender != null) {
-                List<QueuedStanza> unacknowledged = sender.stop();
-                sender = null;
-                if (next == null || !next.hasReplica()) {
-                    // These stanzas are sent before buffered ones that were numbered earlier.
-                    StanzaSequence resent = new StanzaSequence(services.random);
-                    long now = services.federation.nanos();
-                    unacknowledged.forEach(
-                            stanza -> buffer.addReturned(resent.next(stanza.stanza(), stanza.principal(), now)));
-                } else {
-                    relayUntilNanos = services.federation.nanos() + RELAY_PERIOD.toNanos();
-                }
-            }
-            if (!hasOwnersReplica()) {
-                dropReplica();
-                fromLog.drain();
-            }
+            // The previous owner is running, and resends its queue itself under new numbers.
+            forwarder.drainTo((stanza, handled) -> LinkFailoverBuffer.complete(handled));
+        }
+        relayUntilNanos = services.federation.nanos();
+        if (ownership.change(next)) {
+            becomeOwner();
+        } else {
+            stopSending(next != null && next.hasReplica());
+            confirmationRequests.clear();
+            replica.ownerChanged(next);
         }
         advance();
     }
 
-    private void becomeOwner(boolean continuesReplica) {
+    private void becomeOwner() {
         if (sender != null) {
             return;
         }
-        OutboundQueue queue = continuesReplica && replica != null ? replica : new OutboundQueue(services.budget);
-        if (continuesReplica) {
-            replica = null;
+        OutboundQueue queue = replica.takeQueue();
+        if (queue == null) {
+            queue = new OutboundQueue(services.budget);
+        } else {
             services.federation.meters().count(Event.TAKEN_OVER);
             keepAlive();
         }
-        dropReplica();
         LinkSender started = new LinkSender(services, pair, queue, this::isKeptAlive, this::reverseStream);
         sender = started;
         usedNanos = services.federation.nanos();
-        fromLog.drain().forEach(started::append);
+        replica.takeStanzasFromLog().forEach(started::append);
         started.checkSessions();
         started.connect();
     }
 
-    /** Starts the failover of this link if the lost node was its owner. */
-    void nodeLost(NodeId node) {
-        if (owner == null || sender != null || !owner.node().equals(node)) {
+    /** @param continued whether the new owner has a replica of this node's queue */
+    private void stopSending(boolean continued) {
+        if (sender == null) {
             return;
         }
-        ownerDeclaredLost = true;
-        markOwnerLost();
-        Owner lost = owner;
-        services.cluster
-                .bus()
-                .whenDrained(
-                        node,
-                        () -> services.federation.execute(() -> {
-                            if (lost.equals(owner) && hasOwnersReplica()) {
-                                claim();
-                            }
-                        }));
+        List<QueuedStanza> unacknowledged = sender.stop();
+        sender = null;
+        long now = services.federation.nanos();
+        if (continued) {
+            relayUntilNanos = now + RELAY_PERIOD.toNanos();
+        } else {
+            // These stanzas are sent before buffered ones that were numbered earlier.
+            StanzaSequence resent = new StanzaSequence(services.random);
+            unacknowledged.forEach(
+                    stanza -> buffer.addReturned(resent.next(stanza.stanza(), stanza.principal(), now), null));
+        }
     }
 
-    private void markOwnerLost() {
-        if (!ownerLost) {
-            ownerLost = true;
-            ownerLostNanos = services.federation.nanos();
+    /** Starts the failover of this link if the lost node was its owner. */
+    void nodeLost(NodeId node) {
+        if (sender == null) {
+            ownership.nodeLost(node);
+        }
+    }
+
+    /** See {@link LinkOwnership#overrules}. */
+    boolean overrulesTakeover(long version, int rank) {
+        return ownership.overrules(version, rank);
+    }
+
+    /** Called when this node has regained its quorum. The owner could not renew the replica in the meantime. */
+    void servingAgain() {
+        replica.renew();
+        if (sender != null) {
+            sender.connect();
         }
     }
 
@@ -337,7 +308,7 @@ final class DomainLink {
      * is in progress, or this node is still holding back stanzas for the link.
      */
     boolean handOver() {
-        return sender == null ? holds > 0 : sender.handOver();
+        return sender == null ? holds > 0 || !forwarder.isEmpty() : sender.handOver();
     }
 
     /**
@@ -347,53 +318,34 @@ final class DomainLink {
     void abandon() {
         StanzaError error = StanzaError.of(
                 StanzaError.Condition.REMOTE_SERVER_TIMEOUT, "this server is stopping; send the stanza again");
-        if (sender != null && owner != null) {
+        if (sender != null) {
             sender.stop().forEach(stanza -> services.bounce(stanza, error));
             sender = null;
-            ownerLost = true;
-            commit(services.owners.release(pair, owner));
+            ownership.resign();
         }
-        dropReplica();
-        buffer.drainTo(stanza -> services.bounce(stanza, error));
-        fromLog.drain();
+        replica.clear();
+        forwarder.drainTo(buffer::addReturned);
+        buffer.drainTo((stanza, handled) -> {
+            services.bounce(stanza, error);
+            LinkFailoverBuffer.complete(handled);
+        });
     }
 
-    // The following methods maintain the standby's replica of the queue.
+    // The following methods handle the frames of other nodes.
 
-    /**
-     * Applies a replication frame from the link's owner. The caller has already read the link's key from {@code in}.
-     */
-    void replicate(NodeId from, FederationFrameType kind, ByteBuf in) {
-        if (kind == FederationFrameType.RESET && sender == null) {
-            dropReplica();
-            replica = new OutboundQueue(services.budget);
-            replica.readState(in);
-            replicaSource = from;
-        }
-        OutboundQueue queue = replica;
-        if (queue == null || !from.equals(replicaSource)) {
-            return;
-        }
-        replicaNanos = services.federation.nanos();
-        switch (kind) {
-            case PRESENCE -> {
-                FullJid session = (FullJid) Jid.of(StanzaCodec.text(in));
-                while (in.isReadable()) {
-                    queue.presences().add(session, Jid.of(StanzaCodec.text(in)));
-                }
+    /** Handles a frame that carries no stanza. The caller has already read the link's key from {@code in}. */
+    void receive(NodeId from, FederationFrameType kind, ByteBuf in) {
+        if (kind == FederationFrameType.CONFIRM) {
+            confirmationRequests.put(from, in.readLong());
+            answerConfirmationRequests();
+        } else if (kind == FederationFrameType.CONFIRMED) {
+            forwarder.confirmed(in.readLong());
+        } else if (kind == FederationFrameType.HAND_OVER) {
+            if (from.equals(ownership.node())) {
+                ownership.claimWithOwnersReplica();
             }
-            case TRIM -> queue.trim(in.readInt());
-            case STREAM -> {
-                String id = StanzaCodec.text(in);
-                queue.startStream(id.isEmpty() ? null : id);
-            }
-            case DROP -> dropReplica();
-            case HAND_OVER -> {
-                if (hasOwnersReplica()) {
-                    claim();
-                }
-            }
-            default -> fromLog.removeWhile(stanza -> !queue.isAheadInLog(stanza));
+        } else if (sender == null) {
+            replica.apply(from, kind, in);
         }
     }
 
@@ -402,22 +354,10 @@ final class DomainLink {
      * the stanza for sending instead.
      */
     void replicateAppend(NodeId from, QueuedStanza stanza) {
-        OutboundQueue queue = replica;
         if (sender != null) {
             sender.append(stanza);
-        } else if (queue != null && from.equals(replicaSource)) {
-            queue.record(stanza);
-            queue.append(stanza);
-            if (stanza.isFromLog()) {
-                fromLog.removeWhile(each -> !queue.isAheadInLog(each));
-            }
-        }
-    }
-
-    private void dropReplica() {
-        if (replica != null) {
-            replica.clear();
-            replica = null;
+        } else {
+            replica.append(from, stanza);
         }
     }
 
@@ -457,39 +397,26 @@ final class DomainLink {
      * @return false if this node no longer needs any state for the link
      */
     boolean tick(long now, Set<NodeId> up, boolean crowded) {
-        long timeout = services.queueTimeoutNanos();
         StanzaError error = StanzaError.of(
                 StanzaError.Condition.REMOTE_SERVER_TIMEOUT, "no node could take over the link to " + pair.remote());
+        forwarder.tick(now, error);
         buffer.bounceExpired(now, error);
-        fromLog.removeWhile(stanza -> now - stanza.queuedNanos() > timeout);
-        if (replica != null && now - replicaNanos > REPLICA_TIMEOUT.toNanos() && !ownerLost) {
-            dropReplica();
-        }
-        if (owner != null && !ownerDeclaredLost && up.contains(owner.node())) {
-            ownerLost = false;
-        }
-        if (sender != null && owner != null) {
+        if (sender == null) {
+            ownership.tick(now, up);
+            replica.tick(now, ownership.isOwnerLost());
+        } else {
             sender.tick(now);
-            if (!committing && isIdle(sender, now, crowded)) {
-                commit(services.owners.release(pair, owner));
+            if (!ownership.isBusy() && isIdle(sender, now, crowded)) {
+                ownership.release();
             }
-        } else if (owner != null && ownerLost && !committing && now - ownerLostNanos > STANDBY_PRIORITY.toNanos()) {
-            if (hasOwnersReplica()) {
-                claim();
-            } else if (now - ownerLostNanos > IDLE_TIMEOUT.toNanos()) {
-                commit(services.owners.release(pair, owner));
-            }
-        } else if (owner != null && !up.contains(owner.node())) {
-            markOwnerLost();
         }
         advance();
-        return owner != null
-                || replica != null
-                || committing
+        return ownership.node() != null
+                || ownership.isBusy()
                 || holds > 0
                 || (isWanted() && services.federation.connections().allows(pair.remote()))
                 || !buffer.isEmpty()
-                || !fromLog.isEmpty();
+                || !replica.isEmpty();
     }
 
     private boolean isIdle(LinkSender current, long now, boolean crowded) {
@@ -516,7 +443,7 @@ final class DomainLink {
     /** Returns whether this link is charged to this payer and has not connected to the remote server yet. */
     boolean isPendingFor(Principal principal) {
         return principal.payers().equals(creator.payers())
-                && (owner == null || (sender != null && !sender.hasConnected()));
+                && (ownership.node() == null || (sender != null && !sender.hasConnected()));
     }
 
     Principal creator() {

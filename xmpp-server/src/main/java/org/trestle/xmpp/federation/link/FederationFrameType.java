@@ -11,7 +11,8 @@ enum FederationFrameType {
     /** Sent to the node that owns an outbound link: a stanza to send to the remote server. */
     FORWARD(1),
     /**
-     * Sent to the standby node: starts a new replica of a link's queue. The stanzas follow in {@link #APPEND} frames.
+     * Sent to the standby node: starts a new replica of a link's queue. It ends with the number of stanzas, which follow in
+     * {@link #APPEND} frames.
      */
     RESET(2),
     /**
@@ -32,7 +33,14 @@ enum FederationFrameType {
     /** Sent to the standby node: asks it to become the owner of an outbound link. */
     HAND_OVER(8),
     /** Sent to the standby node: the handled count (XEP-0198) of a resumable inbound stream. */
-    COUNT(9);
+    COUNT(9),
+    /**
+     * Sent to the owner of a link, with a token: asks for {@link #CONFIRMED} once the owner's standbys have all stanzas
+     * that the sender has forwarded so far.
+     */
+    CONFIRM(10),
+    /** The answer to {@link #CONFIRM}, with its token. */
+    CONFIRMED(11);
 
     private static final FederationFrameType[] ALL = values();
 

@@ -3,14 +3,14 @@ package org.trestle.xmpp.federation.link;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /**
  * Holds this node's stanzas for an outbound link while the link has no owner or is changing its owner. The buffer is
- * not replicated, so a new stanza is not acknowledged to its sender until it has left the buffer. Confined to the event
+ * not replicated, so a new stanza is not acknowledged to its sender while it is in the buffer. Confined to the event
  * loop.
  */
 final class LinkFailoverBuffer {
@@ -24,7 +24,7 @@ final class LinkFailoverBuffer {
 
     private final StanzaBuffer waiting;
 
-    /** The futures that defer the acknowledgements of stanzas in {@link #waiting}. */
+    /** The futures that defer the acknowledgements of the buffered stanzas. */
     private final IdentityHashMap<QueuedStanza, CompletableFuture<Void>> deferredAcks = new IdentityHashMap<>(0);
 
     LinkFailoverBuffer(OutboundLinkDependencies services) {
@@ -38,7 +38,7 @@ final class LinkFailoverBuffer {
         return services.admits(stanza, waiting.bytes());
     }
 
-    /** Adds a new stanza. {@code handled} is completed when the stanza has been dispatched or bounced. */
+    /** Adds a new stanza, with the future that defers its acknowledgement. */
     void add(QueuedStanza stanza, @Nullable CompletableFuture<Void> handled) {
         waiting.add(stanza);
         if (handled != null) {
@@ -46,34 +46,44 @@ final class LinkFailoverBuffer {
         }
     }
 
-    void addReturned(QueuedStanza stanza) {
+    void addReturned(QueuedStanza stanza, @Nullable CompletableFuture<Void> handled) {
         returned.add(stanza);
+        if (handled != null) {
+            deferredAcks.put(stanza, handled);
+        }
     }
 
     boolean isEmpty() {
         return returned.isEmpty() && waiting.isEmpty();
     }
 
-    /** Removes all stanzas, and passes them to {@code dispatcher} in the order in which they must be sent. */
-    void drainTo(Consumer<QueuedStanza> dispatcher) {
+    /** Removes all stanzas, and passes them to {@code dispatcher} in the order in which they must be sent. The dispatcher must complete their futures. */
+    void drainTo(BiConsumer<QueuedStanza, @Nullable CompletableFuture<Void>> dispatcher) {
         removeWhile(any -> true, dispatcher);
     }
 
     /** Bounces the stanzas that have waited for longer than the queue's time limit. */
     void bounceExpired(long now, StanzaError error) {
         long timeout = services.queueTimeoutNanos();
-        removeWhile(stanza -> now - stanza.queuedNanos() > timeout, stanza -> services.bounce(stanza, error));
+        removeWhile(stanza -> now - stanza.queuedNanos() > timeout, (stanza, handled) -> {
+            services.bounce(stanza, error);
+            complete(handled);
+        });
     }
 
-    private void removeWhile(Predicate<QueuedStanza> condition, Consumer<QueuedStanza> handler) {
+    private void removeWhile(
+            Predicate<QueuedStanza> condition, BiConsumer<QueuedStanza, @Nullable CompletableFuture<Void>> handler) {
         for (StanzaBuffer buffer : List.of(returned, waiting)) {
             for (QueuedStanza stanza : buffer.removeWhile(condition)) {
-                handler.accept(stanza);
-                CompletableFuture<Void> handled = deferredAcks.remove(stanza);
-                if (handled != null) {
-                    handled.complete(null);
-                }
+                handler.accept(stanza, deferredAcks.remove(stanza));
             }
+        }
+    }
+
+    /** Lets the sender of a stanza be acknowledged, if its acknowledgement was deferred. */
+    static void complete(@Nullable CompletableFuture<Void> handled) {
+        if (handled != null) {
+            handled.complete(null);
         }
     }
 }

@@ -27,7 +27,7 @@ final class LinkSender {
     private static final Duration FIRST_RETRY_DELAY = Duration.ofMillis(100);
     private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(5);
     private static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration FINAL_ACK_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration FINAL_ACK_TIMEOUT = Duration.ofSeconds(2);
 
     /** A stream that ends sooner than this counts as a failed attempt, so that a peer cannot cause a tight loop. */
     private static final Duration MIN_STREAM_LIFETIME = Duration.ofSeconds(1);
@@ -36,6 +36,7 @@ final class LinkSender {
     private final DomainPair pair;
     private final OutboundQueue queue;
     private final QueueReplicator replicator;
+    private final LinkProgress progress;
     private final BooleanSupplier keptAlive;
     private final Supplier<@Nullable OutboundStream> reverseStream;
     private @Nullable OutboundStream session;
@@ -68,6 +69,7 @@ final class LinkSender {
         this.keptAlive = keptAlive;
         this.reverseStream = reverseStream;
         this.replicator = new QueueReplicator(services, pair, queue);
+        this.progress = new LinkProgress(pair, queue.stanzas(), services.federation.nanos());
         replicator.resynchronize();
     }
 
@@ -76,9 +78,10 @@ final class LinkSender {
             services.federation.meters().count(Event.DUPLICATE_DROPPED);
         } else if (failure != null && !failure.kind().isTemporary() && retry != null) {
             services.bounce(stanza, error(failure));
-        } else if (!isEndOfPresence(stanza)
+        } else if (!queue.isEndOfPresence(stanza)
                 && !services.admits(stanza, queue.stanzas().bytes())) {
             services.bounce(stanza, OutboundLinkDependencies.QUEUE_FULL);
+            progress.bounced(1);
         } else {
             replicator.append(stanza);
             if (writer != null) {
@@ -87,19 +90,6 @@ final class LinkSender {
                 connect();
             }
         }
-    }
-
-    /**
-     * Returns whether the stanza is an unavailable presence without payload, to a recipient that has received the
-     * sender's available presence. Such a stanza is accepted even if the queue is full, because it frees the memory
-     * that is used to track that recipient.
-     */
-    private boolean isEndOfPresence(QueuedStanza stanza) {
-        return stanza.stanza() instanceof Presence presence
-                && presence.type() == Presence.Type.UNAVAILABLE
-                && presence.content().isEmpty()
-                && presence.from() instanceof FullJid from
-                && queue.presences().contains(from, presence.to());
     }
 
     /** Sends unavailable presence on behalf of a session that has ended. */
@@ -268,7 +258,7 @@ final class LinkSender {
         hasConnected = true;
         connectedNanos = services.federation.nanos();
         services.unreachable.remove(pair);
-        writer = new OutboundQueueWriter(services, ready, queue, replicator);
+        writer = new OutboundQueueWriter(services, ready, queue, replicator, progress);
         if (handingOver) {
             writer.stop();
         }
@@ -280,6 +270,7 @@ final class LinkSender {
                 writer != null && services.federation.nanos() - connectedNanos > MIN_STREAM_LIFETIME.toNanos();
         int inDoubt = writer == null ? 0 : writer.unacknowledged();
         detach();
+        progress.interrupted(reason, inDoubt, services.federation.nanos());
         if (rejected && inDoubt > 0) {
             // The peer ended the stream with an error. Bounce the unacknowledged stanzas, because resending them would
             // end the next stream too.
@@ -338,6 +329,7 @@ final class LinkSender {
     private void bounceOldest(int count, StanzaError error) {
         if (count > 0) {
             queue.stanzas().all().stream().limit(count).forEach(stanza -> services.bounce(stanza, error));
+            progress.bounced(count);
             replicator.trim(count);
             replicator.startStream(null);
         }
@@ -388,9 +380,14 @@ final class LinkSender {
      */
     void tick(long now) {
         replicator.tick();
+        progress.tick(isConnected(), now);
         long timeout = services.queueTimeoutNanos();
         if (session != null && writer != null) {
-            if (writer.stalledNanos(now) > Math.min(timeout, STALL_TIMEOUT.toNanos())) {
+            if (writer.isStalled(now, Math.min(timeout, STALL_TIMEOUT.toNanos()))) {
+                if (!session.isManaged()) {
+                    // A new connection would swallow more stanzas in its buffers, so let the old ones expire now.
+                    progress.accepted(now - timeout);
+                }
                 session.abort("the peer has stopped accepting stanzas");
             } else {
                 writer.write();
@@ -398,11 +395,8 @@ final class LinkSender {
             }
         }
         if (session == null) {
-            int expired = (int) queue.stanzas().all().stream()
-                    .takeWhile(stanza -> now - stanza.queuedNanos() > timeout)
-                    .count();
             bounceOldest(
-                    expired,
+                    progress.expired(now, timeout),
                     error(failure == null ? ConnectionStepResult.failed(ConnectionStepResult.Kind.TCP, "") : failure));
             if (failure != null && now - failingSinceNanos > timeout && keptAlive.getAsBoolean()) {
                 services.unreachable.add(pair);
@@ -416,7 +410,7 @@ final class LinkSender {
      * over. Returns false if no standby has a replica of the queue.
      */
     boolean handOver() {
-        if (!replicator.hasReplica()) {
+        if (replicator.successor() == null) {
             handingOver = false;
             handedOver = false;
             return false;
@@ -472,6 +466,15 @@ final class LinkSender {
         closeStream("the link is no longer needed on this node");
         services.unreachable.remove(pair);
         return queue.clear();
+    }
+
+    /** Runs {@code task} when the standby nodes have every stanza that has been appended. */
+    void whenReplicated(Runnable task) {
+        replicator.whenReplicated(task);
+    }
+
+    String backlog() {
+        return isConnected() ? progress.backlog(services.federation.nanos()) : "";
     }
 
     OutboundQueue queue() {

@@ -39,6 +39,7 @@ final class OutboundLinkDependencies {
     final StandbyNodeFrameSender standby;
     final BudgetShares budget;
     final BackgroundTaskHealth claims;
+    final TakeoverPoll takeovers;
     final LinkConnector connector;
     final RandomGenerator random;
 
@@ -57,6 +58,8 @@ final class OutboundLinkDependencies {
      */
     final StanzaSequence sessionEndSequence;
 
+    private long lastToken;
+
     OutboundLinkDependencies(
             S2sSessionDependencies federation,
             Cluster cluster,
@@ -71,10 +74,17 @@ final class OutboundLinkDependencies {
         this.standby = standby;
         this.budget = budget.perPrincipal();
         this.claims = claims;
+        this.takeovers = new TakeoverPoll(cluster);
+        this.lastToken = random.nextLong();
         this.connector = connector;
         this.random = random;
         this.routedSequence = new StanzaSequence(random);
         this.sessionEndSequence = new StanzaSequence(random);
+    }
+
+    /** Returns a token for a request to another node. It differs from the tokens of this node's earlier runs. */
+    long nextToken() {
+        return ++lastToken;
     }
 
     long maxQueueBytes() {

@@ -22,6 +22,7 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.StandbyAssignment.Standby;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.budget.BudgetShares;
 import org.trestle.cluster.budget.LimitedResource;
@@ -114,15 +115,22 @@ public final class OutboundLinks implements FederationGateway {
     /** Subscribes to changes of the standby node, the link owners and the sessions. May be called on any thread. */
     public void start() {
         Cluster cluster = services.cluster;
-        subscriptions.add(cluster.standbys()
-                .onStandbyChange(standby -> execute(() -> services.standby.change(
-                        standby == null ? null : standby.node(), () -> forEachSender(LinkSender::standbyChanged)))));
+        services.takeovers.serve(
+                (pair, version, rank) -> {
+                    DomainLink link = links.get(pair);
+                    return link != null && link.overrulesTakeover(version, rank);
+                },
+                federation.loop());
+        subscriptions.add(cluster.standbys().onStandbyChange(standby -> execute(this::updateStandbys)));
         subscriptions.add(
                 services.owners.follow((pair, owner) -> execute(() -> link(pair).ownerChanged(owner))));
         subscriptions.add(cluster.directory().listen(new ClusterSessionDirectory.Listener() {
             @Override
             public void nodeLost(NodeId node) {
-                execute(() -> List.copyOf(links.values()).forEach(link -> link.nodeLost(node)));
+                execute(() -> {
+                    updateStandbys();
+                    List.copyOf(links.values()).forEach(link -> link.nodeLost(node));
+                });
             }
 
             @Override
@@ -132,6 +140,13 @@ public final class OutboundLinks implements FederationGateway {
                 }
             }
         }));
+    }
+
+    private void updateStandbys() {
+        List<Standby> assigned = services.cluster.standbys().majority();
+        if (!services.standby.isCurrent(assigned)) {
+            services.standby.change(assigned, () -> forEachSender(LinkSender::standbyChanged));
+        }
     }
 
     private void execute(Runnable task) {
@@ -219,7 +234,7 @@ public final class OutboundLinks implements FederationGateway {
         }
         int bytes = stanza.footprint();
         Principal payer = services.payerOf(stanza);
-        // Unavailable presence may exceed its sender's share; see LinkSender.isEndOfPresence.
+        // Unavailable presence may exceed its sender's share; see OutboundQueue.isEndOfPresence.
         Principal inTransit = stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE
                 ? Principal.SERVER
                 : payer;
@@ -240,11 +255,9 @@ public final class OutboundLinks implements FederationGateway {
             DomainLink link = closed ? null : admit(pair, originatorOf(source, payer));
             if (link == null) {
                 services.bounce(queued, closed ? FederationGateway.notReachable(stanza) : TOO_MANY_LINKS);
-            } else if (link.submit(queued, source, handled)) {
-                return;
-            }
-            if (handled != null) {
-                handled.complete(null);
+                LinkFailoverBuffer.complete(handled);
+            } else {
+                link.submit(queued, source, handled);
             }
         });
         return null;
@@ -254,7 +267,7 @@ public final class OutboundLinks implements FederationGateway {
      * Defers the acknowledgement of the stanza that {@code source} is handling until the returned future completes.
      * Returns null if there is no acknowledgement to defer.
      *
-     * <p>The delay matters only if the stanza enters a {@link LinkFailoverBuffer}. However, that is decided later, on the
+     * <p>The delay matters only if the stanza is buffered or forwarded to another node. However, that is decided later, on the
      * federation event loop, and an acknowledgement can be deferred only while its stanza is being handled.
      */
     private static @Nullable CompletableFuture<Void> deferAcknowledgement(@Nullable StanzaSource source) {
@@ -338,7 +351,7 @@ public final class OutboundLinks implements FederationGateway {
                 if (kind == FederationFrameType.COUNT) {
                     federation.counts().record(key, rest.readInt());
                 } else {
-                    link(DomainPair.ofKey(key)).replicate(from, kind, rest);
+                    link(DomainPair.ofKey(key)).receive(from, kind, rest);
                 }
             });
         }
@@ -347,7 +360,7 @@ public final class OutboundLinks implements FederationGateway {
     @Override
     public void returned(ByteBuf frame) {
         if (FederationFrameType.read(frame) != FederationFrameType.FORWARD) {
-            return; // Ignore a returned replication frame: a new standby node gets the whole queue anyway.
+            return; // A new standby gets the whole queue anyway, and a request for confirmation is repeated.
         }
         QueuedStanza stanza = QueuedStanza.read(frame, services::payerOf, federation.nanos());
         Runnable task = () -> link(DomainPair.ofOutbound(stanza.stanza())).returned(stanza);
@@ -380,12 +393,14 @@ public final class OutboundLinks implements FederationGateway {
      * quorum.
      */
     public void servingAgain() {
-        services.standby.change(services.standby.node(), () -> forEachSender(LinkSender::standbyChanged));
-        forEachSender(LinkSender::connect);
+        services.standby.change(
+                services.cluster.standbys().majority(), () -> forEachSender(LinkSender::standbyChanged));
+        links.values().forEach(DomainLink::servingAgain);
     }
 
     /** Applies the timeouts, and moves the links away while the node is draining. Called about once a second. */
     public void tick(boolean draining) {
+        updateStandbys();
         if (links.isEmpty() || !services.cluster.serving()) {
             return;
         }
@@ -424,7 +439,12 @@ public final class OutboundLinks implements FederationGateway {
             if (sender != null) {
                 StanzaBuffer queued = sender.queue().stanzas();
                 all.add(new LinkStatus(
-                        link.pair(), sender.isConnected(), queued.size(), queued.bytes(), sender.failure()));
+                        link.pair(),
+                        sender.isConnected(),
+                        queued.size(),
+                        queued.bytes(),
+                        sender.failure(),
+                        sender.backlog()));
             }
         }
         return all;

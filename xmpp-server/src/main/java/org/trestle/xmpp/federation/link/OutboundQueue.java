@@ -6,6 +6,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.BudgetShares;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
+import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaCodec;
 
@@ -54,6 +55,19 @@ final class OutboundQueue {
         lastLogIndex = stanza.logIndex();
         lastLogNumber = stanza.number();
         return true;
+    }
+
+    /**
+     * Returns whether the stanza is an unavailable presence without payload, to a recipient that has received the
+     * sender's available presence. Such a stanza is accepted even if the queue is full, because it frees the memory
+     * that is used to track that recipient.
+     */
+    boolean isEndOfPresence(QueuedStanza stanza) {
+        return stanza.stanza() instanceof Presence presence
+                && presence.type() == Presence.Type.UNAVAILABLE
+                && presence.content().isEmpty()
+                && presence.from() instanceof FullJid from
+                && presences.contains(from, presence.to());
     }
 
     void append(QueuedStanza stanza) {

@@ -1,8 +1,12 @@
 package org.trestle.xmpp.federation.link;
 
 import io.netty.buffer.ByteBuf;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.xmpp.federation.policy.DomainPair;
@@ -11,8 +15,8 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaCodec;
 
 /**
- * Applies each change of an {@link OutboundQueue} locally, and sends it to the replica on the standby node. It runs on
- * the node that owns the link. Confined to the event loop.
+ * Applies each change of an {@link OutboundQueue} locally, and sends it to the {@link LinkReplica} on each standby
+ * node. It runs on the node that owns the link. Confined to the event loop.
  */
 final class QueueReplicator {
     private static final int RECIPIENTS_PER_FRAME = 500;
@@ -22,8 +26,11 @@ final class QueueReplicator {
     private final String key;
     private final OutboundQueue queue;
 
-    /** The standby node that has a complete replica of the queue, or null if no node has one. */
-    private @Nullable NodeId replica;
+    /**
+     * The nodes that have been sent the whole queue and every change since. A former standby remains among them until
+     * its successor has the queue.
+     */
+    private final Set<NodeId> replicas = new LinkedHashSet<>(2);
 
     private int ticks;
 
@@ -34,31 +41,39 @@ final class QueueReplicator {
     }
 
     boolean hasReplica() {
-        return replica != null;
+        return !replicas.isEmpty();
     }
 
-    /** Sends the whole queue to the current standby, and deletes the replica on the previous one. */
+    /** Sends the whole queue to the current standbys, and then deletes the replicas on former ones. */
     void resynchronize() {
-        NodeId standby = services.standby.node();
-        if (replica != null && !replica.equals(standby)) {
-            services.cluster.bus().send(replica, FederationFrameType.DROP.about(key));
+        services.standby.nodes().forEach(this::sendQueue);
+        if (!services.standby.nodes().containsAll(replicas)) {
+            whenReplicated(this::dropFormerStandbys);
         }
-        replica = standby;
-        if (standby == null) {
-            return;
-        }
-        ByteBuf state = FederationFrameType.RESET.about(key);
-        queue.writeState(state);
-        send(state);
-        queue.presences().senders().forEach(this::sendPresences);
-        for (QueuedStanza stanza : queue.stanzas().all()) {
-            if (hasReplica()) {
-                send(FederationFrameType.APPEND.with(stanza));
+    }
+
+    private void dropFormerStandbys() {
+        for (NodeId node : List.copyOf(replicas)) {
+            if (!services.standby.nodes().contains(node)) {
+                replicas.remove(node);
+                services.cluster.bus().send(node, FederationFrameType.DROP.about(key));
             }
         }
     }
 
-    private void sendPresences(FullJid sender) {
+    private void sendQueue(NodeId node) {
+        replicas.add(node);
+        ByteBuf state = FederationFrameType.RESET.about(key);
+        queue.writeState(state);
+        send(node, state.writeInt(queue.stanzas().size()));
+        queue.presences().senders().forEach(sender -> sendPresences(node, sender));
+        Iterator<QueuedStanza> stanzas = queue.stanzas().all().iterator();
+        while (stanzas.hasNext() && replicas.contains(node)) {
+            send(node, FederationFrameType.APPEND.with(stanzas.next()));
+        }
+    }
+
+    private void sendPresences(NodeId node, FullJid sender) {
         List<Jid> recipients = queue.presences().recipientsOf(sender);
         for (int i = 0; i < recipients.size(); i += RECIPIENTS_PER_FRAME) {
             ByteBuf frame = FederationFrameType.PRESENCE.about(key);
@@ -66,56 +81,72 @@ final class QueueReplicator {
             recipients
                     .subList(i, Math.min(recipients.size(), i + RECIPIENTS_PER_FRAME))
                     .forEach(to -> StanzaCodec.text(frame, to.toString()));
-            send(frame);
+            send(node, frame);
         }
     }
 
-    private void send(ByteBuf frame) {
-        if (!hasReplica()) {
+    private void send(NodeId node, ByteBuf frame) {
+        if (!replicas.contains(node)) {
             frame.release();
-        } else if (!services.standby.send(frame)) {
-            replica = null; // The replica has missed a frame; the next tick resends the whole queue.
+        } else if (!services.standby.send(node, frame)) {
+            replicas.remove(node); // The replica has missed a frame; the next tick resends the whole queue.
         }
+    }
+
+    private void sendToReplicas(Supplier<ByteBuf> frame) {
+        replicas.removeIf(node -> !services.standby.send(node, frame.get()));
     }
 
     void append(QueuedStanza stanza) {
         queue.append(stanza);
-        if (hasReplica()) {
-            send(FederationFrameType.APPEND.with(stanza));
-        }
+        sendToReplicas(() -> FederationFrameType.APPEND.with(stanza));
     }
 
     void trim(int count) {
         queue.trim(count);
-        if (hasReplica()) {
-            send(FederationFrameType.TRIM.about(key).writeInt(count));
-        }
+        sendToReplicas(() -> FederationFrameType.TRIM.about(key).writeInt(count));
     }
 
     void startStream(@Nullable String resumptionId) {
         queue.startStream(resumptionId);
-        ByteBuf frame = FederationFrameType.STREAM.about(key);
-        StanzaCodec.text(frame, Objects.requireNonNullElse(resumptionId, ""));
-        send(frame);
+        sendToReplicas(() -> {
+            ByteBuf frame = FederationFrameType.STREAM.about(key);
+            StanzaCodec.text(frame, Objects.requireNonNullElse(resumptionId, ""));
+            return frame;
+        });
     }
 
-    /** Runs {@code task} when the standby has all changes so far. */
+    /** Runs {@code task} when the standbys have all changes so far. */
     void whenReplicated(Runnable task) {
-        services.standby.send(FederationFrameType.TRIM.about(key).writeInt(0), task);
+        services.standby.sendToAll(() -> FederationFrameType.TRIM.about(key).writeInt(0), task);
     }
 
+    /** Returns the first standby that has a replica, or null. */
+    @Nullable
+    NodeId successor() {
+        return services.standby.nodes().stream()
+                .filter(replicas::contains)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Asks the {@link #successor} to take the link over. */
     void handOver() {
-        send(FederationFrameType.HAND_OVER.about(key));
+        NodeId successor = successor();
+        if (successor != null) {
+            send(successor, FederationFrameType.HAND_OVER.about(key));
+        }
     }
 
     /**
-     * Resends the whole queue if the standby has no complete replica, and otherwise sends an occasional heartbeat so
-     * that the replica does not expire. Called about once a second.
+     * Resends the whole queue to each standby that has no complete replica, and sends an occasional heartbeat so that
+     * the replicas do not expire. Called about once a second.
      */
     void tick() {
-        if (!hasReplica()) {
-            resynchronize();
-        } else if (++ticks % HEARTBEAT_TICKS == 0) {
+        services.standby.nodes().stream()
+                .filter(node -> !replicas.contains(node))
+                .forEach(this::sendQueue);
+        if (++ticks % HEARTBEAT_TICKS == 0) {
             trim(0);
         }
     }

@@ -4,74 +4,93 @@ import io.netty.buffer.ByteBuf;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.StandbyAssignment;
+import org.trestle.cluster.api.StandbyAssignment.Standby;
 
-/** Sends federation frames to this node's standby. Confined to the event loop of federation. */
+/**
+ * Sends federation frames to the nodes that hold replicas for this node; see {@link StandbyAssignment#majority}.
+ * Confined to the event loop of federation.
+ */
 public final class StandbyNodeFrameSender {
     private final NodeBus bus;
 
-    /** The callbacks that wait for the current standby to acknowledge a frame, oldest first. */
-    private final Set<Runnable> waiting = new LinkedHashSet<>();
+    /** The frames that wait for acknowledgements, oldest first. */
+    private final Set<AwaitedFrame> waiting = new LinkedHashSet<>();
 
-    private @Nullable NodeId standby;
+    private List<Standby> standbys = List.of();
+    private List<NodeId> nodes = List.of();
+
+    private final class AwaitedFrame {
+        final Supplier<ByteBuf> frame;
+        final Runnable task;
+        int missing = nodes.size();
+
+        AwaitedFrame(Supplier<ByteBuf> frame, Runnable task) {
+            this.frame = frame;
+            this.task = task;
+        }
+
+        void acknowledged() {
+            if (--missing == 0 && waiting.remove(this)) {
+                task.run();
+            }
+        }
+    }
 
     public StandbyNodeFrameSender(NodeBus bus) {
         this.bus = bus;
     }
 
-    @Nullable
-    NodeId node() {
-        return standby;
+    /** Returns the standby nodes. The first one takes over the links of a node that is drained. */
+    List<NodeId> nodes() {
+        return nodes;
+    }
+
+    boolean isCurrent(List<Standby> assigned) {
+        return standbys.equals(assigned);
     }
 
     /**
-     * Switches to another standby node. Runs {@code resynchronize} first, and then the callbacks that were still
-     * waiting for an acknowledgement from the previous standby.
+     * Switches to other standby nodes. Runs {@code resynchronize} first, and then sends them the frames that the
+     * previous standbys have not all acknowledged.
      */
-    void change(@Nullable NodeId next, Runnable resynchronize) {
-        List<Runnable> released = List.copyOf(waiting);
-        standby = next;
+    void change(List<Standby> next, Runnable resynchronize) {
+        List<AwaitedFrame> unacknowledged = List.copyOf(waiting);
+        waiting.clear();
+        standbys = next;
+        nodes = next.stream().map(Standby::node).toList();
         resynchronize.run();
-        released.forEach(Runnable::run);
+        unacknowledged.forEach(each -> sendToAll(each.frame, each.task));
     }
 
-    /** Sends a frame. Returns false if there is no standby or the bus has refused the frame. */
-    boolean send(ByteBuf frame) {
-        if (standby == null) {
-            frame.release();
-            return false;
-        }
-        return bus.sendOrQueue(standby, frame) != NodeBus.SendResult.UNREACHABLE;
+    /** Sends a frame. Returns false if the bus has refused it. */
+    boolean send(NodeId node, ByteBuf frame) {
+        return bus.sendOrQueue(node, frame) != NodeBus.SendResult.UNREACHABLE;
     }
 
     /**
-     * Sends a frame, and runs {@code task} when the standby has received it and all earlier frames. The task also runs
-     * if there is no standby, or if the standby is unreachable or is replaced.
+     * Sends a frame to each standby, and runs {@code task} when all have received it and all earlier frames. The task
+     * does not wait for a standby that is unreachable.
      */
-    void send(ByteBuf frame, Runnable task) {
-        if (standby == null) {
-            frame.release();
+    void sendToAll(Supplier<ByteBuf> frame, Runnable task) {
+        if (nodes.isEmpty()) {
             task.run();
             return;
         }
-        Runnable once = new Runnable() {
-            @Override
-            public void run() {
-                if (waiting.remove(this)) {
-                    task.run();
-                }
+        AwaitedFrame awaited = new AwaitedFrame(frame, task);
+        waiting.add(awaited);
+        for (NodeId node : nodes) {
+            if (bus.sendUrgently(node, frame.get(), awaited::acknowledged) == NodeBus.SendResult.UNREACHABLE) {
+                awaited.acknowledged();
             }
-        };
-        waiting.add(once);
-        if (bus.sendUrgently(standby, frame, once) == NodeBus.SendResult.UNREACHABLE) {
-            once.run();
         }
     }
 
     /** Replicates the handled count of an inbound stream; see {@link ReplicatedHandledStanzaCounts.Replication}. */
     public void replicateCount(String key, int count, Runnable task) {
-        send(FederationFrameType.COUNT.about(key).writeInt(count), task);
+        sendToAll(() -> FederationFrameType.COUNT.about(key).writeInt(count), task);
     }
 }

@@ -6,6 +6,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
+import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
@@ -56,6 +57,12 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
      * The connection is closed if more than this many bytes of output are waiting because the peer does not read them.
      */
     private static final int MAX_UNREAD_BYTES = 2 * ServerStreamElements.MAX_STANZA_BYTES;
+
+    /**
+     * Limits the output that waits in the kernel for a slow peer, on Linux. The rest stays in the link's queue, which
+     * survives the connection, and the connection becomes writable in steps that are small enough to show progress.
+     */
+    private static final long MAX_UNSENT_SOCKET_BYTES = 32 * 1024;
 
     /** Receives the events of a connection. */
     public interface Handler {
@@ -250,6 +257,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         tokenizer.withLimits(limits);
         guard.charge(ConnectionBufferLimiter.Output.SESSION);
         guard.priority(Priority.ANONYMOUS);
+        channel.config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, MAX_UNSENT_SOCKET_BYTES);
     }
 
     /**
