@@ -147,13 +147,17 @@ public final class CongestionTracker {
     }
 
     /**
-     * Returns the stream error to close with if the peer has been slow for longer than
+     * Returns the stream error to close with if the peer is slow and has read nothing for
      * {@link SessionLimits#slowReaderTimeout}, or else null.
      */
     @Nullable
     StreamError slowReaderError(long now) {
         if (!slow
                 || now - slowSinceNanos <= context.limits().slowReaderTimeout().toNanos()) {
+            return null;
+        }
+        if (endpoint.stream().hasAcceptedOutputWithin(context.limits().slowReaderTimeout())) {
+            excess = Math.min(excess, endpoint.memory().behindBytes()); // What the peer has read no longer counts.
             return null;
         }
         context.meters().slowReaderClosed();

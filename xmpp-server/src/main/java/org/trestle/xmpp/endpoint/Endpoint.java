@@ -4,6 +4,7 @@ import io.netty.channel.EventLoop;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.Priority;
@@ -60,6 +61,9 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
      * contains this character, so the keys cannot collide.
      */
     public static final String COMPONENT_AUDIENCE = "@";
+
+    /** The slowest rate at which a peer may read the output that precedes a request which it must answer. */
+    private static final long MIN_READ_BYTES_PER_SECOND = 4 * 1024;
 
     private final String id;
     private final Priority priority;
@@ -402,6 +406,19 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         if (!backpressure.isPaused() && !pending.isFull() && !congestion.isSlow()) {
             keepAlive.check(this, now);
         }
+    }
+
+    /**
+     * Returns whether a peer whose answer is overdue may not have reached the request yet, because it is still reading
+     * the {@code precedingBytes} of earlier output.
+     */
+    public final boolean isReadingBacklog(long precedingBytes, long overdueNanos) {
+        return overdueNanos < TimeUnit.SECONDS.toNanos(precedingBytes / MIN_READ_BYTES_PER_SECOND)
+                && stream.hasAcceptedOutputWithin(context.limits().pingTimeout());
+    }
+
+    final void wrote(Stanza stanza) {
+        keepAlive.wrote(stanza.payload().length);
     }
 
     /** Performs the periodic work of the subclass. Called about once a second, with or without a stream. */

@@ -13,6 +13,8 @@ final class KeepAlive {
     private long idleSinceNanos;
     private boolean hasReceived;
     private long lastReceivedNanos;
+    private long bytesSinceReceived;
+    private long pingNanos;
     private boolean pingSent;
     private boolean whitespaceSent;
 
@@ -36,8 +38,14 @@ final class KeepAlive {
         idleSinceNanos = now;
         lastReceivedNanos = now;
         hasReceived = true;
+        bytesSinceReceived = 0;
         pingSent = false;
         whitespaceSent = false;
+    }
+
+    /** Records output, which the peer must read before it can answer a ping. */
+    void wrote(int bytes) {
+        bytesSinceReceived += bytes;
     }
 
     /** Resets the idle timer, because time during which reading was paused must not count against the peer. */
@@ -56,12 +64,15 @@ final class KeepAlive {
         long silent = now - idleSinceNanos;
         long idle = limits.idleTimeout().toNanos();
         if (pingSent) {
-            if (silent > idle + limits.pingTimeout().toNanos()) {
+            long overdue = Math.min(silent - idle, now - pingNanos)
+                    - limits.pingTimeout().toNanos();
+            if (overdue >= 0 && !endpoint.isReadingBacklog(bytesSinceReceived, overdue)) {
                 endpoint.context().meters().pingTimedOut();
                 endpoint.abortConnection(timeoutError());
             }
         } else if (silent > idle) {
             pingSent = true;
+            pingNanos = now;
             endpoint.ping();
         } else if (!whitespaceSent && silent > idle / 2) {
             whitespaceSent = true;

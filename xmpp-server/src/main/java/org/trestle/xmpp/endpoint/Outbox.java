@@ -80,6 +80,7 @@ final class Outbox {
             return Delivery.CLOSED;
         }
         if (!endpoint.isClosed()) {
+            endpoint.wrote(stanza);
             congestion.afterWrite(source);
         }
         return Delivery.ACCEPTED;

@@ -72,6 +72,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     private boolean silent;
     private volatile @Nullable PushHibernatedSessionState sleep;
     private long ackRequestedAtNanos;
+    private long bytesBeforeAckRequest;
     private int detachCount;
     private Timers.@Nullable Timer expiryTimer;
 
@@ -232,6 +233,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     public void requestAck() {
         ackRequested = true;
         ackRequestedAtNanos = context.nanos();
+        bytesBeforeAckRequest = unacknowledged.bytes();
         session.stream().requestAcknowledgement();
     }
 
@@ -253,8 +255,9 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
                 silent = true;
                 reportUnread();
             }
-            long limit = context.limits().pingTimeout().toNanos();
-            return now - ackRequestedAtNanos > limit && now - session.lastReceivedNanos() > limit;
+            long overdue = Math.min(now - ackRequestedAtNanos, now - session.lastReceivedNanos())
+                    - context.limits().pingTimeout().toNanos();
+            return overdue > 0 && !session.isReadingBacklog(bytesBeforeAckRequest, overdue);
         }
         if (unacknowledged.size() > 0) {
             requestAck();

@@ -2,6 +2,7 @@ package org.trestle.xmpp.stream;
 
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -360,6 +361,11 @@ public final class StreamLifecycleHandler implements XmppStream {
      * queued, and this returns false once that queue is long. The queue could otherwise grow large, because a
      * resumption may have to wait until the cluster has detected a node failure.
      */
+    @Override
+    public boolean hasAcceptedOutputWithin(Duration period) {
+        return transport.hasAcceptedOutputWithin(period);
+    }
+
     @Override
     public boolean writable() {
         return phase == StreamPhase.OPEN

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.stream;
 
 import io.netty.channel.EventLoop;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -76,6 +77,11 @@ public interface StreamTransport {
      * caught up.
      */
     boolean writable();
+
+    /** Whether the peer is known to have accepted output within this period, however little. */
+    default boolean hasAcceptedOutputWithin(Duration period) {
+        return false;
+    }
 
     /** Whether any input has arrived since the previous call. */
     boolean receivedSinceLastCheck();

@@ -2,6 +2,7 @@ package org.trestle.xmpp.stream;
 
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,11 @@ public interface XmppStream {
      * called.
      */
     boolean writable();
+
+    /** Whether the peer is known to have accepted output within this period, however little. */
+    default boolean hasAcceptedOutputWithin(Duration period) {
+        return false;
+    }
 
     /** Enables or disables reading from the peer, so that a slow recipient can apply backpressure to its senders. */
     void reading(boolean on);

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.SessionLimits;
@@ -214,6 +215,50 @@ final class BackPressureTest {
         assertEquals(StreamError.Condition.RESOURCE_CONSTRAINT, error.condition());
         assertTrue(alice.reading());
         assertEquals(1, cluster.node(0).counted("xmpp.endpoint.closed", "why", "slow-reader"));
+    }
+
+    private Peer slowReader(boolean component) throws Exception {
+        Peer peer =
+                component ? cluster.node(0).component("cb1") : cluster.node(0).client("bob", "b");
+        peer.readsSlowly = true;
+        return peer;
+    }
+
+    /** Advances the clock in steps, so that the peer's event loop runs its checks in between. */
+    private void advance(Peer peer, int seconds) throws Exception {
+        for (int i = 0; i < seconds; i++) {
+            cluster.timers.advance(Duration.ofSeconds(1));
+            peer.on(() -> true);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPeerThatIsBehindIsClosedOnlyWhenItStopsReading(boolean component) throws Exception {
+        Peer peer = slowReader(component).writable(false);
+        cluster.node(0).client("alice", "a").chat(peer.jid, "1");
+        peer.expectMessage("1");
+        advance(peer, 200);
+        assertFalse(peer.isEnded());
+        peer.readsSlowly = false;
+        advance(peer, 2);
+        assertEquals(StreamError.Condition.RESOURCE_CONSTRAINT, peer.ended().condition());
+    }
+
+    /** The backlog of 400 KiB may take 100 s to read. A ping is overdue after 150 s, a request for an ack after 30 s. */
+    @ParameterizedTest
+    @CsvSource({"false, false, 150", "true, false, 150", "false, true, 30"})
+    void aPeerMayReadItsBacklogBeforeItAnswers(boolean component, boolean acknowledges, int overdue) throws Exception {
+        Peer peer = slowReader(component);
+        if (acknowledges) {
+            peer.enable(false, 0);
+        }
+        cluster.node(0).client("alice", "a").chat(peer.jid, "x".repeat(400 * 1024));
+        peer.expect();
+        advance(peer, overdue + 90);
+        assertFalse(peer.isEnded());
+        advance(peer, 20);
+        assertEquals(StreamError.Condition.CONNECTION_TIMEOUT, peer.ended().condition());
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,6 +58,10 @@ final class Peer extends PeerInbox {
     final BlockingQueue<Boolean> spaces = new LinkedBlockingQueue<>();
     volatile @Nullable Instant validUntil;
     private volatile boolean writable = true;
+
+    /** Whether the peer's socket keeps accepting some output. */
+    volatile boolean readsSlowly;
+
     private boolean open = true;
     private boolean abandoned;
     /**
@@ -416,6 +421,11 @@ final class Peer extends PeerInbox {
         @Override
         public InetSocketAddress peer() {
             return new InetSocketAddress("127.0.0.1", number);
+        }
+
+        @Override
+        public boolean hasAcceptedOutputWithin(Duration period) {
+            return readsSlowly;
         }
 
         @Override

@@ -5,6 +5,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.DecoderException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -165,6 +166,11 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
     @Override
     public final void watchBuffers(BufferUsageListener watch) {
         output.watchBuffers(watch);
+    }
+
+    @Override
+    public final boolean hasAcceptedOutputWithin(Duration period) {
+        return SocketProgress.hasSentWithin(context().channel(), period);
     }
 
     @Override
