@@ -79,6 +79,7 @@ public final class TableCatalog {
             Map.entry("room-services", CONFIGURATION),
             Map.entry("rooms", CONFIGURATION),
             Map.entry("of-room.names", CONFIGURATION),
+            Map.entry("of-room.ban-reasons", CONFIGURATION),
             Map.entry("of-room.vcard", CONFIGURATION),
             Map.entry("of-room.creator", CONFIGURATION),
             Map.entry("room-events", DURABLE_STATE),

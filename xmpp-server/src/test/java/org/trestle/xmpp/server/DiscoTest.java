@@ -124,10 +124,15 @@ final class DiscoTest {
 
     @Test
     void anAccountAppearsNonexistentToOthers() throws Exception {
-        asks.refused(Iq.Type.GET, "bob@" + SERVER, INFO, Condition.SERVICE_UNAVAILABLE);
         cluster.node(1).client("bob", "b").available(0);
-        asks.refused(Iq.Type.GET, "bob@" + SERVER, INFO, Condition.SERVICE_UNAVAILABLE);
-        asks.refused(Iq.Type.GET, "bob@" + SERVER, ITEMS, Condition.SERVICE_UNAVAILABLE);
+        String rosterChange = "<query xmlns='jabber:iq:roster'><item jid='" + ALICE + "'/></query>";
+        for (String account : List.of("bob@" + SERVER, "nobody@" + SERVER)) {
+            asks.refused(Iq.Type.GET, account, INFO, Condition.SERVICE_UNAVAILABLE);
+            asks.refused(Iq.Type.GET, account, node(INFO, "nothing"), Condition.SERVICE_UNAVAILABLE);
+            assertEquals(List.of(), items(asks.get(account, ITEMS)));
+            assertEquals(List.of(), items(asks.get(account, node(ITEMS, "nothing"))));
+            asks.refused(Iq.Type.SET, account, rosterChange, Condition.FORBIDDEN);
+        }
     }
 
     @Test

@@ -70,6 +70,15 @@ final class PepTest extends PubSubFixture {
     }
 
     @Test
+    void theLanguageOfANodeIsAListThatAcceptsAnyLanguage() throws Exception {
+        alice.set(publication("n", "1", VALUE, "language", "gsw-CH"));
+        String field = alice.get(ALICE, owner("<configure node='n'/>"))
+                .replaceFirst("(?s).*(<field[^>]*pubsub#language.*?</field>).*", "$1");
+        assertContains("type='list-single'", field);
+        assertContains("<option label='gsw-CH'><value>gsw-CH</value>", field);
+    }
+
+    @Test
     void aRefusedPublicationCreatesNoNode() throws Exception {
         assertEquals(
                 "conflict precondition-not-met",

@@ -60,6 +60,28 @@ final class RoomClausesTest extends RoomFixture {
     }
 
     @Test
+    void aModeratorListMayRepeatRolesThatTheRequesterCannotChange() throws Exception {
+        assertDone(set(alice, admin("<item affiliation='admin' nick='bob'/>")));
+        assertDone(set(bob, admin("<item role='moderator' nick='alice'/><item role='moderator' nick='carol'/>")));
+        assertHas("nick='carol'", get(bob, admin("<item role='moderator'/>")));
+        assertRefused(Condition.NOT_ALLOWED, set(bob, admin("<item role='participant' nick='alice'/>")));
+    }
+
+    @Test
+    void theBanListShowsTheLatestReasonOfEachBan() throws Exception {
+        String eve = "<item affiliation='%s' jid='eve@trestle.test'>%s</item>";
+        String bans = admin("<item affiliation='outcast'/>");
+        assertDone(set(alice, admin(eve.formatted("outcast", "<reason>Spam &amp; ads</reason>"))));
+        assertDone(set(alice, admin(eve.formatted("outcast", ""))));
+        assertHas("<reason>Spam &amp; ads</reason>", get(alice, bans));
+        assertDone(set(alice, admin(eve.formatted("outcast", "<reason>" + "x".repeat(300) + "</reason>"))));
+        assertHas("<reason>" + "x".repeat(199) + "…</reason>", get(alice, bans));
+        assertDone(set(alice, admin(eve.formatted("none", ""))));
+        assertDone(set(alice, admin(eve.formatted("outcast", ""))));
+        assertLacks("<reason", get(alice, bans));
+    }
+
+    @Test
     void onlyAdministratorsReserveAndListNicknames() throws Exception {
         String eve = "<item affiliation='member' jid='eve@trestle.test' nick='%s'/>";
         String members = admin("<item affiliation='member'/>");

@@ -18,9 +18,11 @@ import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
 
 /**
  * Implements XEP-0030 for the server, its nodes and its accounts, with the forms of XEP-0128. The items of the server
@@ -78,21 +80,22 @@ public final class DiscoFeature implements Feature {
                     AccessRule.AUTHENTICATED.costing(RequestCost.STORE),
                     orNode(context, request -> accountItems(context, request)));
         }
-        IqHandler unknown = orNode(context, request -> request.refuse(StanzaError.of(Condition.SERVICE_UNAVAILABLE)));
+        IqHandler hiddenInfo = request -> request.refuse(StanzaError.of(Condition.SERVICE_UNAVAILABLE));
+        IqHandler hiddenItems = request -> answer(request, node(request), List.<DiscoInfo.Item>of());
         context.iq(
                 Iq.Type.GET,
                 "query",
                 INFO,
                 IqHandlerScope.STRANGER,
                 AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
-                unknown);
+                forStranger(context, hiddenInfo));
         context.iq(
                 Iq.Type.GET,
                 "query",
                 ITEMS,
                 IqHandlerScope.STRANGER,
                 AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
-                unknown);
+                forStranger(context, hiddenItems));
         for (IqHandlerScope scope : List.of(IqHandlerScope.SERVER, IqHandlerScope.ACCOUNT)) {
             context.disco(INFO, scope);
             context.disco(ITEMS, scope);
@@ -212,5 +215,25 @@ public final class DiscoFeature implements Feature {
                 request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND));
             }
         };
+    }
+
+    /**
+     * Returns the handler for a requester that may not see the account's presence. Unless the requester may read the PEP
+     * node that it names, {@code hidden} answers as if the account did not exist (XEP-0030 8).
+     */
+    private static IqHandler forStranger(FeatureContext context, IqHandler hidden) {
+        IqHandler handler = orNode(context, hidden);
+        return request -> handler.handle(new IqRequest(request.iq(), request.element(), reply -> {
+            if (isNotFound(reply)) {
+                hidden.handle(request);
+            } else {
+                request.reply().accept(reply);
+            }
+        }));
+    }
+
+    private static boolean isNotFound(Stanza reply) {
+        Element error = reply.isError() ? reply.content().child("error", Namespaces.CLIENT) : null;
+        return error != null && error.child(Condition.ITEM_NOT_FOUND.elementName(), Namespaces.STANZA_ERRORS) != null;
     }
 }

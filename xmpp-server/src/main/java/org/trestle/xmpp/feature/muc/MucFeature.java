@@ -33,6 +33,7 @@ import org.trestle.xmpp.feature.muc.protocol.RemoteOccupantLimiter;
 import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
 import org.trestle.xmpp.feature.muc.protocol.RoomPresenceHandler;
 import org.trestle.xmpp.feature.muc.protocol.RoomStanzaDispatcher;
+import org.trestle.xmpp.feature.muc.store.BanReasonStore;
 import org.trestle.xmpp.feature.muc.store.MucServiceDomains;
 import org.trestle.xmpp.feature.muc.store.QuotaCheckingRoomWriter;
 import org.trestle.xmpp.feature.muc.store.RaftRoomLog;
@@ -108,8 +109,16 @@ public final class MucFeature implements Feature {
                 timers,
                 new BackgroundTaskHealth("room-destruction", featureServices.registry()));
         JoinScheduler joins = new JoinScheduler(store, delivery.fromLog(), timers, featureServices.registry());
-        RoomStanzaDispatcher requests =
-                new RoomStanzaDispatcher(store, extensions, committer, joins, presenceHandler, names, router, timers);
+        RoomStanzaDispatcher requests = new RoomStanzaDispatcher(
+                store,
+                extensions,
+                committer,
+                joins,
+                presenceHandler,
+                names,
+                new BanReasonStore(cluster),
+                router,
+                timers);
         context.serve(
                 "conference", AccessRule.AUTHENTICATED.costing(RequestCost.STORE), new ServiceDomainStanzaHandler() {
                     @Override

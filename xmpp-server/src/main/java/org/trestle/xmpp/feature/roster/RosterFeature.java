@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature.roster;
 
+import java.util.List;
 import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.RequestCost;
 import org.trestle.xmpp.feature.Feature;
@@ -8,6 +9,7 @@ import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.xml.Element;
 
 /**
@@ -48,6 +50,17 @@ public final class RosterFeature implements Feature {
                 IqHandlerScope.ACCOUNT,
                 AccessRule.REGISTERED.costing(RequestCost.REPLICATED_WRITE),
                 requests::set);
+        // RFC 6121 2.1.5. The answer is the same whether or not the account exists.
+        for (IqHandlerScope scope : List.of(IqHandlerScope.SUBSCRIBER, IqHandlerScope.STRANGER)) {
+            context.iq(
+                    Iq.Type.SET,
+                    "query",
+                    NAMESPACE,
+                    scope,
+                    AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
+                    request -> request.refuse(
+                            StanzaError.of(StanzaError.Condition.FORBIDDEN, "only its owner may change a roster")));
+        }
         context.disco(NAMESPACE, IqHandlerScope.SERVER);
         context.rosters(account -> RosterRequestHandler.listed(rosters.of(account), null));
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> VERSIONING);

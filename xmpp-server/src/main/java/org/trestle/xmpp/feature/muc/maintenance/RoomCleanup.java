@@ -23,6 +23,7 @@ import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.ReplicatedRoomEventBatch;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
+import org.trestle.xmpp.feature.muc.store.BanReasonStore;
 import org.trestle.xmpp.feature.muc.store.BatchedRoomDeleter;
 import org.trestle.xmpp.feature.muc.store.QuotaCheckingRoomWriter;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
@@ -247,6 +248,7 @@ public final class RoomCleanup implements AutoCloseable {
         }
         List<Row> names = new ArrayList<>(tables.rows(ReservedNicknames.TABLE, address + "/"));
         names.removeIf(row -> !isEndedAnonymous(row.key().substring(address.length() + 1)));
+        names.addAll(BanReasonStore.obsoleteRows(tables, address, room));
         if (BatchedRoomDeleter.deleteRows(change, names) > 0) {
             return change.build();
         }

@@ -3,6 +3,7 @@ package org.trestle.xmpp.feature.muc.protocol;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,6 +21,7 @@ import org.trestle.xmpp.feature.muc.model.RoomEvent.Left;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.PresenceChanged;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.Reason;
 import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.feature.muc.store.BanReasonStore;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
 import org.trestle.xmpp.feature.muc.store.RoomLimits;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
@@ -36,11 +38,14 @@ final class RoomAdminHandler {
     private final RoomStore store;
     private final InviteAndAffiliationMessages notices;
     private final ReservedNicknames names;
+    private final BanReasonStore banReasons;
 
-    RoomAdminHandler(RoomStore store, InviteAndAffiliationMessages notices, ReservedNicknames names) {
+    RoomAdminHandler(
+            RoomStore store, InviteAndAffiliationMessages notices, ReservedNicknames names, BanReasonStore banReasons) {
         this.store = store;
         this.notices = notices;
         this.names = names;
+        this.banReasons = banReasons;
     }
 
     /** Answers a request for the list of users that have a given role or affiliation. */
@@ -70,10 +75,17 @@ final class RoomAdminHandler {
             room.affiliations().forEach((account, affiliation) -> {
                 if (affiliation == of) {
                     String nick = named ? nick(live, Jid.of(account)) : null;
+                    String reason = of == Affiliation.OUTCAST ? banReasons.of(live.address(), account) : null;
                     answer.child(Element.of("item", MucElements.ADMIN)
                             .attribute("affiliation", affiliation.value())
                             .attribute("jid", account)
                             .attribute("nick", nick)
+                            .child(
+                                    reason == null
+                                            ? null
+                                            : Element.of("reason", MucElements.ADMIN)
+                                                    .text(reason)
+                                                    .build())
                             .build());
                 }
             });
@@ -229,6 +241,9 @@ final class RoomAdminHandler {
         /** The reason for each affiliation change of an occupant, by session. */
         private final Map<String, String> reasons = new HashMap<>();
 
+        /** The new reason for each ban that the request changes, by JID. It is empty if there is none. */
+        private final Map<String, String> bans = new LinkedHashMap<>();
+
         private final Set<String> reserved = new HashSet<>();
         private final Room original;
         private Room room;
@@ -264,6 +279,12 @@ final class RoomAdminHandler {
                     "this is the last owner; appoint another owner first");
             if (was == Affiliation.NONE) {
                 RoomLimits.affiliations(room.affiliations().size() + 1);
+            }
+            if (to == Affiliation.OUTCAST && (was != to || !reasonText.isEmpty())) {
+                bans.put(account, reasonText);
+                affiliated = true;
+            } else if (was == Affiliation.OUTCAST && was != to) {
+                bans.put(account, "");
             }
             if (was == to) {
                 return;
@@ -304,6 +325,9 @@ final class RoomAdminHandler {
                     (to == Role.MODERATOR || target.role() == Role.MODERATOR) && !own.atLeast(Affiliation.ADMIN),
                     to == Role.MODERATOR ? Condition.FORBIDDEN : Condition.NOT_ALLOWED,
                     "only administrators and owners may grant or revoke the moderator role");
+            if (to == target.role()) {
+                return; // A list may repeat roles that the requester could not change (XEP-0045 9.8).
+            }
             RoomException.when(
                     targetAffiliation.atLeast(Affiliation.ADMIN) && !higher,
                     Condition.NOT_ALLOWED,
@@ -320,7 +344,7 @@ final class RoomAdminHandler {
             for (Occupant each : live.sessions(target.nick())) {
                 if (to == Role.NONE) {
                     remove(each, meeting ? Affiliation.NONE : targetAffiliation, 307, reasonText);
-                } else if (target.role() != to) {
+                } else {
                     changeRole(each, to, reasonText);
                 }
             }
@@ -381,6 +405,7 @@ final class RoomAdminHandler {
             }
             if (affiliated) {
                 store.put(change, live, room);
+                bans.forEach((account, reason) -> banReasons.set(change, live.address(), account, reason));
             }
             if (!events.isEmpty()) {
                 store.publish(change, live, events);

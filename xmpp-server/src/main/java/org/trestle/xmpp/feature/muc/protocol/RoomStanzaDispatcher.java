@@ -23,6 +23,7 @@ import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomEventSourceStanza;
 import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.feature.muc.store.BanReasonStore;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.form.DataForm;
@@ -74,10 +75,11 @@ public final class RoomStanzaDispatcher {
             JoinScheduler joins,
             RoomPresenceHandler presenceHandler,
             ReservedNicknames names,
+            BanReasonStore banReasons,
             StanzaRouter router,
             Timers timers) {
         InviteAndAffiliationMessages notices = new InviteAndAffiliationMessages(store, extensions);
-        RoomAdminHandler adminHandler = new RoomAdminHandler(store, notices, names);
+        RoomAdminHandler adminHandler = new RoomAdminHandler(store, notices, names, banReasons);
         RoomOwnerHandler ownerHandler = new RoomOwnerHandler(store, notices, presenceHandler, adminHandler);
         RoomRegistrationHandler registration = new RoomRegistrationHandler(store, names, adminHandler);
         this.store = store;

@@ -14,7 +14,20 @@ public enum PubSubOption {
     TITLE(Field.Kind.TEXT_SINGLE, "Name of the node", ""),
     DESCRIPTION(Field.Kind.TEXT_SINGLE, "Description of the node", ""),
     TYPE(Field.Kind.TEXT_SINGLE, "Type of the payloads, usually their namespace", ""),
-    LANGUAGE(Field.Kind.TEXT_SINGLE, "Default language of the node", ""),
+    /** The form offers common languages and the current value, but any other value is accepted too. */
+    LANGUAGE(
+            Field.Kind.LIST_SINGLE,
+            "Default language of the node",
+            "",
+            "ar",
+            "de",
+            "en",
+            "es",
+            "fr",
+            "ja",
+            "pt",
+            "ru",
+            "zh"),
     NODE_TYPE(Field.Kind.LIST_SINGLE, "Type of the node", "leaf"),
     ACCESS_MODEL(
             Field.Kind.LIST_SINGLE, "Who may subscribe and retrieve items", "open", "presence", "roster", "whitelist"),
@@ -85,6 +98,11 @@ public enum PubSubOption {
     Field toField(List<String> values, Collection<String> groups) {
         Collection<String> choices =
                 kind == Field.Kind.LIST_SINGLE ? choices() : kind == Field.Kind.LIST_MULTI ? groups : List.of();
+        if (this == LANGUAGE) {
+            choices = Stream.concat(alternatives.stream(), values.stream())
+                    .distinct()
+                    .toList();
+        }
         return new Field(
                 field(),
                 kind,
@@ -116,6 +134,7 @@ public enum PubSubOption {
         String value = values.get(0).strip();
         return List.of(
                 switch (this) {
+                    case LANGUAGE -> values.get(0);
                     case MAX_ITEMS -> number(value, PubSubLimits.MAX_ITEMS_PER_NODE);
                     case MAX_PAYLOAD_SIZE -> number(value, PubSubLimits.MAX_ITEM_BYTES);
                     case ITEM_EXPIRE -> number(value, Integer.MAX_VALUE);
