@@ -365,8 +365,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         writing = true;
-        ChannelFuture written =
-                ResponseWriter.write(context, to, answer, to.keepsAlive(), () -> onTransferProgress(context));
+        boolean keepAlive = to.keepsAlive() && !answer.closesConnection();
+        ChannelFuture written = ResponseWriter.write(context, to, answer, keepAlive, () -> onTransferProgress(context));
         if (answer.source() != null) {
             priority(context, Priority.ANONYMOUS);
             onTransferProgress(context);
@@ -375,7 +375,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                     context,
                     server.limits().request().plusSeconds(answer.content().length / MIN_READ_BYTES_PER_SECOND));
         }
-        if (!to.keepsAlive()) {
+        if (!keepAlive) {
             closing = written.addListener(ChannelFutureListener.CLOSE);
             releaseRequests();
             return;

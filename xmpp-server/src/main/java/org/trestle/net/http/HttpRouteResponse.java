@@ -1,6 +1,7 @@
 package org.trestle.net.http;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -69,5 +70,16 @@ public record HttpRouteResponse(
         List<Header> more = new ArrayList<>(headers);
         more.add(new Header(name, value));
         return new HttpRouteResponse(status, more, content, source);
+    }
+
+    /** Returns this response with {@code Connection: close}, after which the server closes the connection. */
+    public HttpRouteResponse closing() {
+        return with(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE.toString());
+    }
+
+    boolean closesConnection() {
+        return headers.stream()
+                .anyMatch(header -> HttpHeaderNames.CONNECTION.contentEqualsIgnoreCase(header.name())
+                        && HttpHeaderValues.CLOSE.contentEqualsIgnoreCase(header.value()));
     }
 }

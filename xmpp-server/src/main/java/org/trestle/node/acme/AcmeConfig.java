@@ -85,7 +85,8 @@ public record AcmeConfig(
         return "mailto:" + text;
     }
 
-    private static String name(String text) {
+    private static String name(String typed) {
+        String text = HostName.ascii(typed);
         if (HostName.problem(text) != null) {
             throw new IllegalArgumentException("invalid host name");
         }

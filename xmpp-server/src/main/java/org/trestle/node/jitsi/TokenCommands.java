@@ -10,6 +10,7 @@ import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.csv.TextDecoder;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.node.config.HostName;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
@@ -154,7 +155,8 @@ final class TokenCommands {
      * Validates a key server URL. Plain HTTP is allowed only on loopback, because an attacker who can alter keys in
      * transit could log in.
      */
-    private static String address(String text) throws ConsoleException {
+    private static String address(String typed) throws ConsoleException {
+        String text = HostName.asciiUrl(typed);
         URI address = parsed(text);
         boolean safe = address != null
                 && address.getHost() != null

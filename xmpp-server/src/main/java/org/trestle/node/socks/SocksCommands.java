@@ -4,6 +4,7 @@ import io.netty.util.NetUtil;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
+import org.trestle.node.config.HostName;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
@@ -84,7 +85,9 @@ public final class SocksCommands implements Subsystem {
     }
 
     private Confirmation address(ConsoleRequest request) throws ConsoleException {
-        String host = request.argument(0).strip().toLowerCase(Locale.ROOT).replaceFirst("^\\[(.*)]$", "$1");
+        String host = HostName.ascii(request.argument(0).strip())
+                .toLowerCase(Locale.ROOT)
+                .replaceFirst("^\\[(.*)]$", "$1");
         String port = request.argumentOrNull(1);
         if (!NetUtil.isValidIpV6Address(host) && !host.matches("[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?")) {
             throw new ConsoleException(

@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.node.config.HostName;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
@@ -280,7 +281,7 @@ public final class MeetingSpaceCommands implements Subsystem {
         Map<String, String> changes = new HashMap<>();
         String url = request.option("--url");
         if (url != null) {
-            changes.put(GuestPolicy.URL, orEmpty(url));
+            changes.put(GuestPolicy.URL, HostName.asciiUrl(orEmpty(url)));
         }
         if (request.has("--call-ids")) {
             changes.put(GuestPolicy.ID_ENTRY_MODE, isOn(request, "--call-ids") ? "secure" : "disabled");

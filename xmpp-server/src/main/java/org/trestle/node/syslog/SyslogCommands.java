@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.net.RemoteServerTrustManager;
+import org.trestle.node.config.HostName;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
@@ -157,7 +158,9 @@ public final class SyslogCommands implements Subsystem {
     }
 
     private static String host(String text) throws ConsoleException {
-        String host = text.startsWith("[") && text.endsWith("]") ? text.substring(1, text.length() - 1) : text;
+        String host = text.startsWith("[") && text.endsWith("]")
+                ? text.substring(1, text.length() - 1)
+                : HostName.ascii(text);
         if (!host.matches("[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?\\.?|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%\\w+)?")) {
             throw new ConsoleException(
                     "\"" + text + "\" is not a host name or address, such as syslog.example.com; give the port as a "

@@ -101,11 +101,12 @@ public final class TurnListenerCommands {
             change.apply(change.now().withName(""));
             return Confirmation.of("advertising a name of the certificate for TLS, if one resolves to this relay");
         }
-        String problem = HostName.problem(word);
+        String name = HostName.ascii(word);
+        String problem = HostName.problem(name);
         if (problem != null) {
             throw new ConsoleException("\"" + word + "\" " + problem + "; nothing was changed");
         }
-        change.apply(change.now().withName(word));
+        change.apply(change.now().withName(name));
         String advice = TlsHostnameAdvisor.advice(turn.status());
         return Confirmation.of(
                 "advertising " + word + " to clients for TLS" + (advice == null ? "" : "; but " + advice));

@@ -85,7 +85,8 @@ public final class TurnOptions {
     }
 
     private static @Nullable String name(Options options) throws ConfigurationException {
-        String name = options.textOrNull(TURN + "name");
+        String typed = options.textOrNull(TURN + "name");
+        String name = typed == null ? null : HostName.ascii(typed);
         String problem = name == null ? null : HostName.problem(name);
         if (problem != null) {
             throw options.invalid(

@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
+import org.trestle.node.config.HostName;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
@@ -231,7 +232,9 @@ public final class UploadCommands implements Subsystem {
     private Confirmation url(ConsoleRequest request) throws ConsoleException {
         String url = request.isNone()
                 ? ""
-                : request.argument(0).strip().toLowerCase(Locale.ROOT).replaceFirst("(/upload)?/*$", "");
+                : HostName.asciiUrl(request.argument(0).strip())
+                        .toLowerCase(Locale.ROOT)
+                        .replaceFirst("(/upload)?/*$", "");
         Matcher parts = URL.matcher(url);
         if (!request.isNone()
                 && (!parts.matches()

@@ -4,6 +4,7 @@ import io.netty.util.NetUtil;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
+import org.trestle.node.config.HostName;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -23,7 +24,8 @@ final class HostArgument {
         }
         NodeAddress address;
         try {
-            address = NodeAddress.parse(text, port);
+            NodeAddress typed = NodeAddress.parse(text, port);
+            address = new NodeAddress(HostName.ascii(typed.host()), typed.port());
         } catch (IllegalArgumentException invalid) {
             throw invalidHost(text, invalid.getMessage());
         }

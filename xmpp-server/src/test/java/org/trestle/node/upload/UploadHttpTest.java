@@ -108,6 +108,16 @@ final class UploadHttpTest {
     }
 
     @Test
+    void aDownloadEndsItsConnection() throws Exception {
+        String path = node.upload("a.txt", "text/plain", "the content".getBytes(UTF_8));
+        try (Socket socket = node.connect()) {
+            socket.getOutputStream().write(("GET " + path + " HTTP/1.1\r\nHost: a\r\n\r\n").getBytes(UTF_8));
+            String response = new String(socket.getInputStream().readAllBytes(), UTF_8);
+            assertTrue(response.contains("connection: close\r\n") && response.endsWith("the content"), response);
+        }
+    }
+
+    @Test
     void supportsHeadRangesAndValidators() throws Exception {
         byte[] content = content(200_000);
         String path = node.upload("a.mp4", "video/mp4", content);

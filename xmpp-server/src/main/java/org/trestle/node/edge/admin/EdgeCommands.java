@@ -160,10 +160,11 @@ public final class EdgeCommands {
         try {
             NodeAddress given = NodeAddress.parse(text, EnrollmentRules.DEFAULT_TUNNEL_PORT);
             InetAddress literal = NetUtil.createInetAddressFromIpAddressString(given.host());
-            if (literal == null && HostName.problem(given.host()) != null) {
+            String name = HostName.ascii(given.host());
+            if (literal == null && HostName.problem(name) != null) {
                 throw new IllegalArgumentException("it is neither an IP address nor a host name");
             }
-            InetAddress address = literal != null ? literal : parts.resolver().addresses(given.host())[0];
+            InetAddress address = literal != null ? literal : parts.resolver().addresses(name)[0];
             if (address.isAnyLocalAddress() || address.isMulticastAddress()) {
                 throw new IllegalArgumentException("it is not the address of one host");
             }

@@ -252,7 +252,8 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
                 ? HttpRoute.now(response)
                 : body.prefetch().handle((ready, failure) -> {
                     if (failure == null) {
-                        return response;
+                        // Dino does not finish many encrypted downloads until the connection closes.
+                        return range == null ? response.closing() : response;
                     }
                     body.close();
                     if (warnings.allows(request.peer())) {
