@@ -90,7 +90,10 @@ final class NodeCore {
                 access.callBridges,
                 runtime.settings,
                 services.changes,
-                new HttpsOrigin(config.node(), services.edges::origin),
+                new HttpsOrigin(
+                        config.node(),
+                        services.edges::origin,
+                        host -> services.keys.keys().forHost(host).certificate()),
                 timers,
                 runtime.metrics,
                 runtime.random,

@@ -383,7 +383,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 callBridges,
                 settings(),
                 changes,
-                new HttpsOrigin(options.node().node(), () -> null),
+                new HttpsOrigin(options.node().node(), () -> null, host -> null),
                 new FrozenTimers(),
                 new SimpleMeterRegistry(),
                 random,

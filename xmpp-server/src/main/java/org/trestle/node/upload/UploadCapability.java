@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.subsystem.Capability;
-import org.trestle.node.subsystem.HttpsOrigin;
 import org.trestle.node.subsystem.NodeContext;
 import org.trestle.node.subsystem.NodeHooks;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
@@ -51,7 +50,7 @@ public final class UploadCapability {
                 node.cluster(),
                 new DiskBlobStore(data.resolve(UploadService.DIRECTORY), DiskBlobStore.aboveReserve(data)),
                 S3BucketProvider::connectToS3,
-                () -> linkOrigin(guestUrl.get(), node.origin()),
+                () -> linkOrigin(guestUrl.get(), node),
                 node.timers(),
                 node.metrics());
         UploadDiagnostics diagnostics =
@@ -73,7 +72,9 @@ public final class UploadCapability {
     }
 
     /** Returns the most public origin for download links, because users share them with people outside the network. */
-    private static @Nullable String linkOrigin(@Nullable String guestUrl, HttpsOrigin origin) {
-        return guestUrl != null && guestUrl.matches("https://[^/]+") ? guestUrl : origin.outside();
+    private static @Nullable String linkOrigin(@Nullable String guestUrl, NodeContext node) {
+        return guestUrl != null && guestUrl.matches("https://[^/]+")
+                ? guestUrl
+                : node.origin().certified(node.primaryDomain());
     }
 }
