@@ -109,7 +109,7 @@ public final class TurnListenerCommands {
         change.apply(change.now().withName(name));
         String advice = TlsHostnameAdvisor.advice(turn.status());
         return Confirmation.of(
-                "advertising " + word + " to clients for TLS" + (advice == null ? "" : "; but " + advice));
+                "advertising " + name + " to clients for TLS" + (advice == null ? "" : "; but " + advice));
     }
 
     private static int port(String word) throws ConsoleException {

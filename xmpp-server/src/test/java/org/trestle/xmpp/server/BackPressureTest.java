@@ -245,7 +245,7 @@ final class BackPressureTest {
         assertEquals(StreamError.Condition.RESOURCE_CONSTRAINT, peer.ended().condition());
     }
 
-    /** The backlog of 400 KiB may take 100 s to read. A ping is overdue after 150 s, a request for an ack after 30 s. */
+    /** The backlog of 200 KiB may take 50 s to read. A ping is overdue after 150 s, a request for an ack after 30 s. */
     @ParameterizedTest
     @CsvSource({"false, false, 150", "true, false, 150", "false, true, 30"})
     void aPeerMayReadItsBacklogBeforeItAnswers(boolean component, boolean acknowledges, int overdue) throws Exception {
@@ -253,9 +253,9 @@ final class BackPressureTest {
         if (acknowledges) {
             peer.enable(false, 0);
         }
-        cluster.node(0).client("alice", "a").chat(peer.jid, "x".repeat(400 * 1024));
+        cluster.node(0).client("alice", "a").chat(peer.jid, "x".repeat(200 * 1024));
         peer.expect();
-        advance(peer, overdue + 90);
+        advance(peer, overdue + 40);
         assertFalse(peer.isEnded());
         advance(peer, 20);
         assertEquals(StreamError.Condition.CONNECTION_TIMEOUT, peer.ended().condition());

@@ -69,6 +69,7 @@ final class RoomClausesTest extends RoomFixture {
 
     @Test
     void theBanListShowsTheLatestReasonOfEachBan() throws Exception {
+        cluster.withReplication(); // Reasons are stored only at the current feature level.
         String eve = "<item affiliation='%s' jid='eve@trestle.test'>%s</item>";
         String bans = admin("<item affiliation='outcast'/>");
         assertDone(set(alice, admin(eve.formatted("outcast", "<reason>Spam &amp; ads</reason>"))));
