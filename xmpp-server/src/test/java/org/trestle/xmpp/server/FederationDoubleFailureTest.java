@@ -6,10 +6,13 @@ import static org.trestle.xmpp.server.FederatedNetwork.awaitCondition;
 import static org.trestle.xmpp.server.FederationTest.chat;
 
 import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.server.FederatedNetwork.Site;
 
@@ -154,6 +157,30 @@ final class FederationDoubleFailureTest {
         awaitCondition("the sender's node has asked twice for the link", () -> polls.get() > 1);
         a.cluster.log().release(standby.id);
         expectAllOnceAndInOrder();
+    }
+
+    @Test
+    void aRunningOwnerCompletesTheOutdatedReplicaWithWhichAStandbyHasTakenOver() throws Exception {
+        start(3);
+        AtomicInteger dropped = dropReplicatedStanzas(0);
+        sendAndAwaitAcknowledgement();
+        assertEquals(MESSAGES, dropped.get());
+        // Make the standby claim the link, as it does for a lost owner that has meanwhile returned.
+        TestCluster.Node standby = a.cluster.node(standbyOf(0, 0));
+        standby.answers.get("federation-takeover").apply(takeoverPoll(standby));
+        awaitCondition("the former owner has resent its queue", () -> queuedOn(standbyOf(0, 0)) == MESSAGES + 1);
+        expectAllOnceAndInOrder();
+    }
+
+    /** Returns the request of a node that has no replica and intends to take the link over. */
+    private static byte[] takeoverPoll(TestCluster.Node node) {
+        Row link = node.tables.rows("federation-links").get(0);
+        byte[] key = link.key().getBytes(StandardCharsets.UTF_8);
+        return ByteBuffer.allocate(Long.BYTES + 1 + key.length)
+                .putLong(link.version())
+                .put((byte) 0)
+                .put(key)
+                .array();
     }
 
     @Test

@@ -270,11 +270,19 @@ final class DomainLink {
         if (sender == null) {
             return;
         }
+        boolean handedOver = sender.isHandedOver();
         List<QueuedStanza> unacknowledged = sender.stop();
         sender = null;
         long now = services.federation.nanos();
-        if (continued) {
+        if (continued && handedOver) {
             relayUntilNanos = now + RELAY_PERIOD.toNanos();
+        } else if (continued) {
+            // The replica may be older than this queue, if this node was fenced in between. The new owner drops the
+            // stanzas that it has seen, and remembers them for longer than a stanza may wait.
+            long timeout = Math.min(services.queueTimeoutNanos(), KEEP_ALIVE.toNanos());
+            unacknowledged.stream()
+                    .filter(stanza -> now - stanza.queuedNanos() < timeout)
+                    .forEach(stanza -> buffer.addReturned(stanza.queuedAt(now), null));
         } else {
             // These stanzas are sent before buffered ones that were numbered earlier.
             StanzaSequence resent = new StanzaSequence(services.random);

@@ -481,6 +481,10 @@ final class LinkSender {
         return queue;
     }
 
+    boolean isHandedOver() {
+        return handedOver;
+    }
+
     boolean isConnected() {
         return writer != null;
     }

@@ -24,6 +24,10 @@ record QueuedStanza(
         return logIndex != 0;
     }
 
+    QueuedStanza queuedAt(long nanos) {
+        return new QueuedStanza(stanza, principal, sequenceId, number, logIndex, nanos);
+    }
+
     int bytes() {
         return stanza.footprint() + OVERHEAD_BYTES;
     }
