@@ -26,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.net.Dialer;
@@ -102,7 +103,7 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.TIMEOUT_SECONDS);
         while (!condition.call()) {
             assertTrue(System.nanoTime() - deadline < 0, "timed out until " + goal);
-            Thread.sleep(10);
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
         }
     }
 

@@ -12,6 +12,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -35,10 +36,10 @@ final class SocketProgressTest {
             try (Socket peer = server.accept()) {
                 channel.writeAndFlush(Unpooled.wrappedBuffer(new byte[16 << 20]));
                 long start = System.nanoTime();
-                do {
+                while (peer.getInputStream().available() == 0 || SocketProgress.hasSentWithin(channel, PERIOD)) {
                     assertTrue(System.nanoTime() - start < TIMEOUT.toNanos(), "a stalled peer counts as reading");
-                    Thread.sleep(PERIOD.toMillis());
-                } while (SocketProgress.hasSentWithin(channel, PERIOD));
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+                }
 
                 // Data that is sent from here on is more recent than this period, however slow the machine is.
                 long resumed = System.nanoTime();
