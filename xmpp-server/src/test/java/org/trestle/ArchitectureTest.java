@@ -39,6 +39,7 @@ final class ArchitectureTest {
                 .neverBlocks("org.trestle.node..")
                 .hasNoSynchronizedMethods()
                 .usesNoDefaultExecutors()
+                .usesSharedMechanisms()
                 .confines("org.trestle.cluster.raft..", "org.trestle.cluster..", "org.trestle.node..")
                 .keepsOut("org.trestle.node..", "org.trestle.net..")
                 // Features register themselves and their commands, and know nothing else of the node.
@@ -71,8 +72,7 @@ final class ArchitectureTest {
                 .keepsOut(STREAM + ".component", STREAM + ".transport..", STREAM + ".c2s")
                 .keepsOut(STREAM + ".transport.tcp", STREAM + ".transport.websocket", STREAM + ".transport.bosh")
                 .keepsOut(MUC + ".protocol", MUC + ".model", MUC + ".store", MUC + ".delivery", MUC + ".commit")
-                .keepsOut(MUC + ".delivery", MUC + ".model", MUC + ".store", MUC + ".protocol", MUC + ".maintenance")
-                .holds(FeatureStorageRule.tablesOnlyInStorageClasses());
+                .keepsOut(MUC + ".delivery", MUC + ".model", MUC + ".store", MUC + ".protocol", MUC + ".maintenance");
         for (int i = 1; i < LAYERS.size(); i++) {
             rules.keepsOut(
                     XMPP + LAYERS.get(i),

@@ -108,6 +108,12 @@ public final class ArchitectureRules {
         return name.matches("defaultExecutor|commonPool|parallel([A-Z].*)?|newCachedThreadPool|newWorkStealingPool");
     }
 
+    /** Checks that no class has its own retry loop for commits, its own leader task or its own bounded map. */
+    public ArchitectureRules usesSharedMechanisms() {
+        SharedMechanismRules.ALL.forEach(this::holds);
+        return this;
+    }
+
     /** Checks that classes in {@code from} do not depend on {@code to}. */
     public ArchitectureRules keepsOut(String to, String... from) {
         return holds(noClasses()

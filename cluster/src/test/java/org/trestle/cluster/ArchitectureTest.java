@@ -13,6 +13,7 @@ final class ArchitectureTest {
                 .neverBlocks()
                 .hasNoSynchronizedMethods()
                 .usesNoDefaultExecutors()
+                .usesSharedMechanisms()
                 .confines("io.atomix..", "org.trestle.cluster.raft..")
                 .confines("org.trestle.cluster.raft..", "org.trestle.cluster.raft..")
                 .keepsOut("org.trestle.auth..", "org.trestle.cluster..")

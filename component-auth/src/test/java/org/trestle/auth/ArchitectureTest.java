@@ -13,6 +13,7 @@ final class ArchitectureTest {
                 .neverBlocks()
                 .hasNoSynchronizedMethods()
                 .usesNoDefaultExecutors()
+                .usesSharedMechanisms()
                 .keepsOut("io.netty..", "org.trestle.auth..")
                 .keepsOut("org.trestle.cluster.raft..", "org.trestle.auth..")
                 .keepsOut("org.trestle.cluster.state..", "org.trestle.auth..")

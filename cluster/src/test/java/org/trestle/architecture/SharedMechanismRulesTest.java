@@ -1,0 +1,37 @@
+package org.trestle.architecture;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.lang.ArchRule;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.Tables;
+
+final class SharedMechanismRulesTest {
+    private interface FeatureServices {
+        NodeRole role();
+    }
+
+    /** Breaks every rule. */
+    static final class PrivateCopies {
+        static final int MAX_ATTEMPTS = 3;
+
+        final Map<String, String> cache = new LinkedHashMap<>(16, 0.75f, true);
+
+        boolean retries(FeatureServices services, Tables.Outcome outcome) {
+            return services.role() == NodeRole.LEADER && !outcome.applied();
+        }
+    }
+
+    @Test
+    void everyRuleRecognizesAPrivateCopy() {
+        JavaClasses classes = new ClassFileImporter().importClasses(PrivateCopies.class);
+        for (ArchRule rule : SharedMechanismRules.ALL) {
+            assertTrue(rule.evaluate(classes).hasViolation(), rule.getDescription());
+        }
+    }
+}
