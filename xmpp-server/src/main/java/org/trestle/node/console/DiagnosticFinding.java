@@ -2,29 +2,21 @@ package org.trestle.node.console;
 
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /**
- * The result of one diagnostic check. Use a constructor for a problem, {@link #verified} for evidence that something
+ * A result with its place in the diagnosis. Use a constructor for a problem, {@link #verified} for evidence that something
  * works, and {@link #notVerified} for a check that reached no conclusion.
  *
  * @param layer the layer of the system that was checked; a problem in a lower layer explains problems in higher ones
  * @param functions the server functions, such as logins, that the outcome applies to. A problem that affects no
  *     function is only a warning.
- * @param description the description, with evidence
- * @param remedy the remedy for a problem, or the way to obtain missing evidence; often a command to run
  * @param mayStop the server functions that this problem can break. If another finding shows that one of them fails
  *     because credentials are refused, this problem is reported as the cause.
  */
 public record DiagnosticFinding(
-        CheckOutcome outcome,
-        Layer layer,
-        Set<HealthCheckCategory> functions,
-        String description,
-        String remedy,
-        Set<HealthCheckCategory> mayStop) {
-
+        CheckResult result, Layer layer, Set<HealthCheckCategory> functions, Set<HealthCheckCategory> mayStop)
+        implements CheckResult.WithSubject {
     /** The layers of the system to which a diagnostic check can belong, from lowest to highest. */
     public enum Layer {
         /** Findings about the host: its disk, clock, files and ports. */
@@ -71,7 +63,7 @@ public record DiagnosticFinding(
             String description,
             String remedy,
             Set<HealthCheckCategory> mayStop) {
-        this(CheckOutcome.FAILED, layer, stops, description, remedy, mayStop);
+        this(CheckResult.failed(description, remedy), layer, stops, mayStop);
     }
 
     /**
@@ -81,7 +73,7 @@ public record DiagnosticFinding(
      *     prerequisite
      */
     public static DiagnosticFinding verified(Layer layer, Set<HealthCheckCategory> proves, String evidence) {
-        return new DiagnosticFinding(CheckOutcome.VERIFIED, layer, proves, evidence, "", Set.of());
+        return new DiagnosticFinding(CheckResult.verified(evidence), layer, proves, Set.of());
     }
 
     /**
@@ -92,7 +84,7 @@ public record DiagnosticFinding(
      */
     public static DiagnosticFinding notVerified(
             Layer layer, Set<HealthCheckCategory> inDoubt, String reason, String howToVerify) {
-        return new DiagnosticFinding(CheckOutcome.NOT_VERIFIED, layer, inDoubt, reason, howToVerify, Set.of());
+        return new DiagnosticFinding(CheckResult.notVerified(reason, howToVerify), layer, inDoubt, Set.of());
     }
 
     /**
@@ -109,20 +101,17 @@ public record DiagnosticFinding(
 
     /** Returns the finding as console output: the outcome with the description, and then the remedy. */
     public String text() {
-        return (isProblem() && functions.isEmpty() ? "WARNING: " : outcome.prefix()) + details();
+        return (isProblem() && functions.isEmpty() ? "WARNING: " : outcome().prefix()) + details();
     }
 
     /** Returns the description as one line, followed by the indented lines of the remedy. */
     public String details() {
-        return TerminalEscaper.of(description) + "\n"
-                + remedy.lines()
-                        .map(line -> "  " + TerminalEscaper.of(line) + "\n")
-                        .collect(Collectors.joining());
+        return TerminalEscaper.of(description()) + "\n" + result.remedyLines();
     }
 
     /** Returns whether this is an outage or a warning. */
     public boolean isProblem() {
-        return outcome == CheckOutcome.FAILED;
+        return outcome() == CheckOutcome.FAILED;
     }
 
     /** Returns the functions that fail because of this finding. */

@@ -63,7 +63,7 @@ public final class XmppSubsystem implements Subsystem {
         List<DiagnosticFinding> found = new ArrayList<>();
         for (CheckResult check : checks()) {
             if (!check.success()) {
-                String[] parts = check.message().split(": (?=run )", 2);
+                String[] parts = check.description().split(": (?=run )", 2);
                 found.add(new DiagnosticFinding(Layer.SERVICE, all, parts[0], parts.length == 1 ? "" : parts[1]));
             }
         }

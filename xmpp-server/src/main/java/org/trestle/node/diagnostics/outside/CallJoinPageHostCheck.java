@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.node.diagnostics.client.ProbeTlsConnection;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.turn.journal.TerminalEscaper;
 

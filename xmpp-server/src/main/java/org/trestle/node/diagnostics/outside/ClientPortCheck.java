@@ -7,13 +7,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.net.SubjectAltNames;
+import org.trestle.node.diagnostics.client.ProbeTlsConnection;
+import org.trestle.node.diagnostics.client.ProbeXmppStream;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
-import org.trestle.xmpp.xml.XmlWriter;
+import org.trestle.xmpp.xml.Element;
 
 /** Connects as an XMPP client does, and stops when the server offers SASL mechanisms. Blocking. */
 final class ClientPortCheck {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
-    private static final String[] END_OF_FEATURES = {"</stream:features>", "</stream:stream>"};
+    private static final String TLS = "urn:ietf:params:xml:ns:xmpp-tls";
+    private static final String SASL = "urn:ietf:params:xml:ns:xmpp-sasl";
+    private static final String SASL2 = "urn:xmpp:sasl:2";
 
     private ClientPortCheck() {}
 
@@ -23,9 +27,6 @@ final class ClientPortCheck {
         String host = NetUtil.toAddressString(target.getAddress());
         int port = target.getPort();
         String name = "TCP port " + port + " of " + host;
-        String header = "<?xml version='1.0'?><stream:stream xmlns='jabber:client'"
-                + " xmlns:stream='http://etherx.jabber.org/streams' version='1.0'" + XmlWriter.attribute("to", domain)
-                + ">";
         List<OutsideCheck> checks = new ArrayList<>();
         try (ProbeTlsConnection connection = new ProbeTlsConnection(TIMEOUT)) {
             try {
@@ -40,13 +41,22 @@ final class ClientPortCheck {
                                 + "also refuses connections while it is draining or has no quorum"));
             }
             if (!directTls) {
-                require(connection.exchange(header, END_OF_FEATURES), "<starttls", "it does not offer STARTTLS");
-                String reply = connection.exchange("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>", ">");
-                require(reply, "<proceed", "it refuses STARTTLS");
+                ProbeXmppStream plain = ProbeXmppStream.open(connection, ProbeXmppStream.CLIENT, domain);
+                Element features = plain.next();
+                require(features != null && features.child("starttls", TLS) != null, "it does not offer STARTTLS");
+                plain.send("<starttls xmlns='" + TLS + "'/>");
+                Element reply = plain.next();
+                require(reply != null && reply.is("proceed", TLS), "it refuses STARTTLS");
             }
             checks.add(
                     trust.check(connection.startTls(SubjectAltNames.ascii(domain), "xmpp-client"), domain, host, port));
-            require(connection.exchange(header, END_OF_FEATURES), "<mechanism", "it offers no way to log in");
+            Element offered = ProbeXmppStream.open(connection, ProbeXmppStream.CLIENT, domain)
+                    .next();
+            require(
+                    offered != null
+                            && (offered.child("mechanisms", SASL) != null
+                                    || offered.child("authentication", SASL2) != null),
+                    "it offers no way to log in");
             checks.add(0, OutsideCheck.verified(Subject.CLIENT_PORT, host, port, name + " offers logins to " + domain));
         } catch (IOException broken) {
             checks.add(
@@ -63,8 +73,8 @@ final class ClientPortCheck {
         return checks;
     }
 
-    private static void require(String response, String expected, String failure) throws IOException {
-        if (!response.contains(expected)) {
+    private static void require(boolean condition, String failure) throws IOException {
+        if (!condition) {
             throw new IOException(failure);
         }
     }

@@ -18,6 +18,7 @@ import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.node.diagnostics.client.ProbeTlsConnection;
 import org.trestle.node.pki.Certificates;
 
 /**

@@ -4,16 +4,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.console.CheckResult;
 
 /**
  * The result of one check that was made from outside the firewall.
  *
  * @param host the address or name that was tested
  * @param port the port that was tested; 0 if the subject has none
- * @param remedy empty if the check is verified
  */
-public record OutsideCheck(
-        Subject subject, String host, int port, CheckOutcome outcome, String description, String remedy) {
+public record OutsideCheck(Subject subject, String host, int port, CheckResult result)
+        implements CheckResult.WithSubject {
 
     /** What a check tests. */
     public enum Subject {
@@ -33,19 +33,19 @@ public record OutsideCheck(
     }
 
     static OutsideCheck verified(Subject subject, String host, int port, String evidence) {
-        return new OutsideCheck(subject, host, port, CheckOutcome.VERIFIED, evidence, "");
+        return new OutsideCheck(subject, host, port, CheckResult.verified(evidence));
     }
 
     static OutsideCheck failed(Subject subject, String host, int port, String description, String remedy) {
-        return new OutsideCheck(subject, host, port, CheckOutcome.FAILED, description, remedy);
+        return new OutsideCheck(subject, host, port, CheckResult.failed(description, remedy));
     }
 
     static OutsideCheck notVerified(Subject subject, String host, int port, String reason, String remedy) {
-        return new OutsideCheck(subject, host, port, CheckOutcome.NOT_VERIFIED, reason, remedy);
+        return new OutsideCheck(subject, host, port, CheckResult.notVerified(reason, remedy));
     }
 
     List<String> row() {
-        return List.of(subject.name(), host, Integer.toString(port), outcome.jsonName(), description, remedy);
+        return List.of(subject.name(), host, Integer.toString(port), outcome().jsonName(), description(), remedy());
     }
 
     /**
@@ -60,8 +60,6 @@ public record OutsideCheck(
                         subject,
                         row.get(1),
                         Integer.parseInt(row.get(2)),
-                        CheckOutcome.ofJsonName(row.get(3)),
-                        row.get(4),
-                        row.get(5)));
+                        new CheckResult(CheckOutcome.ofJsonName(row.get(3)), row.get(4), row.get(5))));
     }
 }

@@ -25,6 +25,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.console.CheckResult;
+import org.trestle.node.diagnostics.client.ProbeTlsConnection;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.dns.SrvTargets;
@@ -106,9 +108,12 @@ public final class OutsideProbe {
                         Subject.DNS,
                         domain,
                         0,
-                        startTls.answered() ? CheckOutcome.FAILED : CheckOutcome.NOT_VERIFIED,
-                        "outside clients cannot find " + domain + ": " + startTls.description(),
-                        startTls.answered() ? PUBLISH : "check this machine's resolver, or name one with --resolver"));
+                        new CheckResult(
+                                startTls.answered() ? CheckOutcome.FAILED : CheckOutcome.NOT_VERIFIED,
+                                "outside clients cannot find " + domain + ": " + startTls.description(),
+                                startTls.answered()
+                                        ? PUBLISH
+                                        : "check this machine's resolver, or name one with --resolver")));
             } else {
                 addTargets(
                         List.of(new SrvTargets.Target(ascii, DEFAULT_CLIENT_PORT, fallback)), false, targets, checks);
@@ -119,8 +124,7 @@ public final class OutsideProbe {
                     Subject.DNS, domain, 0, "DNS leads clients of " + domain + " to public addresses"));
         }
         if (targets.isEmpty()) {
-            checks.replaceAll(check -> new OutsideCheck(
-                    Subject.DOMAIN, check.host(), 0, check.outcome(), check.description(), check.remedy()));
+            checks.replaceAll(check -> new OutsideCheck(Subject.DOMAIN, check.host(), 0, check.result()));
             // DNS gave no usable address. Test the nodes' ports at the addresses that the cluster supplied, so that one
             // run reports all problems.
             for (ProbeTargetsAndCredentials.NodeEndpoints node : ticket.nodes()) {

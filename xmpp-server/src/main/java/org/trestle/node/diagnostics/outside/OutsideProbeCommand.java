@@ -165,13 +165,9 @@ public final class OutsideProbeCommand {
                 .sorted(Comparator.comparing(OutsideCheck::outcome, Comparator.<CheckOutcome>reverseOrder())
                         .thenComparing(check -> check.subject() == Subject.CERTIFICATE))
                 .forEach(check -> {
-                    text.append(check.outcome().prefix())
-                            .append(TerminalEscaper.of(check.description()))
-                            .append('\n');
+                    text.append(check.result().line());
                     if (!check.remedy().isEmpty() && remedies.add(check.remedy())) {
-                        text.append("  ")
-                                .append(TerminalEscaper.of(check.remedy()))
-                                .append('\n');
+                        text.append(check.result().remedyLines());
                     }
                 });
         if (!run.note().isEmpty()) {

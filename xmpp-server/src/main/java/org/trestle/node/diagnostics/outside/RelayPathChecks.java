@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.console.CheckResult;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.turn.probe.ProbeLogin;
 import org.trestle.turn.probe.ProbeTarget;
@@ -140,8 +141,9 @@ public final class RelayPathChecks {
                 Subject.RELAY_RANGE,
                 relay.host(),
                 0,
-                error.code() == UNAUTHORIZED ? CheckOutcome.FAILED : CheckOutcome.NOT_VERIFIED,
-                untested + error.message(),
-                "remove that cause, and run the probe again with a new ticket");
+                new CheckResult(
+                        error.code() == UNAUTHORIZED ? CheckOutcome.FAILED : CheckOutcome.NOT_VERIFIED,
+                        untested + error.message(),
+                        "remove that cause, and run the probe again with a new ticket"));
     }
 }

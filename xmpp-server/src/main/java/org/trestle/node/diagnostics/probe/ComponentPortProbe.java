@@ -1,38 +1,28 @@
 package org.trestle.node.diagnostics.probe;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
-import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLSocket;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509TrustManager;
 import org.trestle.net.SubjectAltNames;
-import org.trestle.xmpp.xml.XmlWriter;
+import org.trestle.node.diagnostics.client.ProbeTlsConnection;
+import org.trestle.node.diagnostics.client.ProbeXmppStream;
+import org.trestle.xmpp.xml.Element;
 
 /**
  * Connects to a node as a call bridge does, and disconnects before the XEP-0114 handshake, because a completed
  * handshake would displace the connected call bridge. Blocks for at most two seconds.
  */
 final class ComponentPortProbe {
-    private static final int TIMEOUT_MILLIS = 900;
-    private static final int MAX_HEADER_BYTES = 4096;
+    private static final Duration TIMEOUT = Duration.ofMillis(900);
 
-    /** Matches the descriptive text of a stream error (RFC 6120, section 4.9.2). */
-    private static final Pattern REASON = Pattern.compile("<text[^>]*>([^<]+)</text>");
+    /** The namespace of the descriptive text of a stream error (RFC 6120 4.9.2). */
+    private static final String STREAM_ERRORS = "urn:ietf:params:xml:ns:xmpp-streams";
 
     private final String jid;
     private final String domain;
@@ -54,10 +44,9 @@ final class ComponentPortProbe {
     static List<ProbeStep> at(String jid, String domain, String host, InetAddress address, int port) {
         ComponentPortProbe probe = new ComponentPortProbe(jid, domain);
         String target = host + " (" + address.getHostAddress() + " port " + port + ")";
-        try (Socket plain = new Socket()) {
-            plain.setSoTimeout(TIMEOUT_MILLIS);
+        try (ProbeTlsConnection connection = new ProbeTlsConnection(TIMEOUT)) {
             try {
-                plain.connect(new InetSocketAddress(address, port), TIMEOUT_MILLIS);
+                connection.connect(new InetSocketAddress(address, port));
             } catch (IOException refused) {
                 String hint = refused instanceof ConnectException
                         ? "; a node also refuses while it is draining or has no quorum"
@@ -66,28 +55,25 @@ final class ComponentPortProbe {
                         "tcp", target + " does not accept connections: " + refused.getMessage() + hint));
             }
             probe.steps.add(ProbeStep.done("tcp", target + " accepts connections"));
-            probe.negotiate(plain, host, port, target);
+            probe.negotiate(connection, host, target);
         } catch (IOException broken) {
-            probe.steps.add(ProbeStep.failed("stream", target + " closed the connection: " + broken.getMessage()));
+            probe.steps.add(ProbeStep.failed(
+                    "stream", target + " closed the connection: " + ProbeTlsConnection.reason(broken)));
         }
         return probe.steps;
     }
 
-    private void negotiate(Socket plain, String host, int port, String target) throws IOException {
-        try (SSLSocket socket =
-                (SSLSocket) inspectingContext().getSocketFactory().createSocket(plain, host, port, true)) {
-            try {
-                socket.startHandshake();
-            } catch (IOException refused) {
-                steps.add(ProbeStep.failed("tls", target + " failed the TLS handshake: " + refused.getMessage()));
-                return;
-            }
-            X509Certificate shown = (X509Certificate) socket.getSession().getPeerCertificates()[0];
-            steps.add(ProbeStep.done(
-                    "tls", target + " negotiated " + socket.getSession().getProtocol()));
-            steps.add(names(shown, host, target));
-            steps.add(openStream(socket, target));
+    private void negotiate(ProbeTlsConnection connection, String host, String target) throws IOException {
+        X509Certificate shown;
+        try {
+            shown = connection.startTls(host).get(0);
+        } catch (IOException refused) {
+            steps.add(ProbeStep.failed("tls", target + " failed the TLS handshake: " + refused.getMessage()));
+            return;
         }
+        steps.add(ProbeStep.done("tls", target + " negotiated " + connection.tlsVersion()));
+        steps.add(names(shown, host, target));
+        steps.add(openStream(connection, target));
     }
 
     /** Call bridges expect both the domain and the host name in the certificate. */
@@ -113,58 +99,21 @@ final class ComponentPortProbe {
                 ProbeStep.CERTIFICATE, "its certificate is for " + domain + " and " + host + ", until " + end);
     }
 
-    private ProbeStep openStream(Socket socket, String target) throws IOException {
-        OutputStream out = socket.getOutputStream();
-        out.write(("<?xml version='1.0'?><stream:stream xmlns='jabber:component:accept'"
-                        + " xmlns:stream='http://etherx.jabber.org/streams'" + XmlWriter.attribute("to", jid) + ">")
-                .getBytes(StandardCharsets.UTF_8));
-        out.flush();
-        StringBuilder answer = new StringBuilder();
-        InputStream in = socket.getInputStream();
-        byte[] part = new byte[MAX_HEADER_BYTES];
-        while (answer.indexOf(" id=") < 0 && answer.length() < MAX_HEADER_BYTES) {
-            int length = in.read(part);
-            if (length < 0) {
-                break;
-            }
-            answer.append(new String(part, 0, length, StandardCharsets.UTF_8));
-        }
-        out.write("</stream:stream>".getBytes(StandardCharsets.UTF_8));
-        out.flush();
-        if (answer.indexOf("jabber:component:accept") < 0) {
+    private ProbeStep openStream(ProbeTlsConnection connection, String target) throws IOException {
+        ProbeXmppStream stream = ProbeXmppStream.open(connection, ProbeXmppStream.COMPONENT, jid);
+        if (!stream.isOpen()) {
             return ProbeStep.failed("stream", target + " is not a port for call bridges");
         }
-        if (answer.indexOf("<stream:error") < 0) {
+        // A node that refuses the call bridge sends an error after its header. Otherwise it only closes its stream too.
+        stream.end();
+        Element error = stream.next();
+        if (error == null || !error.is("error", ProbeXmppStream.STREAMS)) {
             return ProbeStep.done("stream", target + " opens a stream for " + jid);
         }
-        Matcher why = REASON.matcher(answer);
+        Element why = error.child("text", STREAM_ERRORS);
         return ProbeStep.failed(
                 "stream",
                 target + " refuses " + jid
-                        + (why.find() ? ": " + why.group(1) : " because it does not serve " + domain));
-    }
-
-    /** Accepts any certificate in order to inspect it. No secret is sent over this connection. */
-    private static SSLContext inspectingContext() throws IOException {
-        try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, new TrustManager[] {new AcceptAnyCertificate()}, new SecureRandom());
-            return context;
-        } catch (GeneralSecurityException impossible) {
-            throw new IOException("this Java runtime does not support TLS", impossible);
-        }
-    }
-
-    private static final class AcceptAnyCertificate implements X509TrustManager {
-        @Override
-        public void checkClientTrusted(X509Certificate[] chain, String kind) {}
-
-        @Override
-        public void checkServerTrusted(X509Certificate[] chain, String kind) {}
-
-        @Override
-        public X509Certificate[] getAcceptedIssuers() {
-            return new X509Certificate[0];
-        }
+                        + (why == null ? " because it does not serve " + domain : ": " + why.text()));
     }
 }

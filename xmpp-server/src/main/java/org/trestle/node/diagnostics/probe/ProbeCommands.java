@@ -99,8 +99,8 @@ public final class ProbeCommands implements Subsystem {
         List<DiagnosticFinding> findings = new ArrayList<>(Await.done(ports.check(), TIMEOUT));
         Set<HealthCheckCategory> stopped = probe.isAnyConnected() ? Set.of() : Set.of(HealthCheckCategory.BRIDGES);
         Await.done(misnamed, TIMEOUT).stream()
-                .map(step -> new DiagnosticFinding(
-                        DiagnosticFinding.Layer.CERTIFICATE, stopped, step.description(), step.remedy()))
+                .map(step ->
+                        new DiagnosticFinding(step.result(), DiagnosticFinding.Layer.CERTIFICATE, stopped, Set.of()))
                 .forEach(findings::add);
         findings.addAll(probe.connections());
         return findings;
@@ -143,8 +143,8 @@ public final class ProbeCommands implements Subsystem {
                         .map(step -> Map.entry(result.node(), step)))
                 .min(Comparator.comparing(failed -> failed.getValue().name().equals(ProbeStep.CERTIFICATE)))
                 .map(failed -> "FAILURE: from " + failed.getKey() + ": "
-                        + TerminalEscaper.of(failed.getValue().description()) + "\n  "
-                        + failed.getValue().remedy() + "\n")
+                        + TerminalEscaper.of(failed.getValue().description()) + "\n"
+                        + failed.getValue().result().remedyLines())
                 .orElseGet(() -> DiagnosticFinding.silentNodes(results.silent()).text());
     }
 
@@ -152,11 +152,7 @@ public final class ProbeCommands implements Subsystem {
         StringBuilder text = new StringBuilder(verdict(results));
         for (NodeResult result : results.results()) {
             text.append("From ").append(result.node()).append(":\n");
-            for (ProbeStep step : result.steps()) {
-                text.append(step.success() ? "SUCCESS: " : "FAILURE: ")
-                        .append(TerminalEscaper.of(step.description()))
-                        .append('\n');
-            }
+            result.steps().forEach(step -> text.append(step.result().line()));
         }
         results.silent().forEach(node -> text.append(node).append(" did not answer\n"));
         return text.toString();

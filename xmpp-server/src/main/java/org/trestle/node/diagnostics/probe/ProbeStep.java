@@ -1,14 +1,23 @@
 package org.trestle.node.diagnostics.probe;
 
 import java.util.List;
+import org.trestle.node.console.CheckResult;
 
 /**
  * The result of one step of a connection probe.
  *
  * @param name the machine-readable name: srv, address, tcp, tls, certificate, stream, secret or leader
  */
-record ProbeStep(String name, boolean success, String description) {
+record ProbeStep(String name, CheckResult result) implements CheckResult.WithSubject {
     static final String CERTIFICATE = "certificate";
+
+    ProbeStep(String name, boolean success, String description) {
+        this(name, success ? CheckResult.verified(description) : CheckResult.failed(description, remedyFor(name)));
+    }
+
+    boolean success() {
+        return result.success();
+    }
 
     static ProbeStep done(String name, String description) {
         return new ProbeStep(name, true, description);
@@ -18,8 +27,7 @@ record ProbeStep(String name, boolean success, String description) {
         return new ProbeStep(name, false, description);
     }
 
-    /** Returns the remedy for a failure of this step. */
-    String remedy() {
+    private static String remedyFor(String name) {
         return switch (name) {
             case "srv", "address" ->
                 "\"dns expected\" prints the records that your zone needs, and \"dns check\" reports "
@@ -39,7 +47,7 @@ record ProbeStep(String name, boolean success, String description) {
     }
 
     List<String> row() {
-        return List.of(name, success ? "yes" : "no", description);
+        return List.of(name, success() ? "yes" : "no", description());
     }
 
     static ProbeStep of(List<String> row) {

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.DiagnosticFinding;
 import org.trestle.node.console.DiagnosticFinding.Layer;
 import org.trestle.node.console.DurationText;
@@ -94,11 +95,9 @@ final class LoginReachabilityCheck {
                     DiagnosticFinding first = finding(same.get(0), Layer.TRUST, false, false);
                     String others = same.size() == 1 ? "" : "; the same holds for " + (same.size() - 1) + " more";
                     return new DiagnosticFinding(
-                            first.outcome(),
+                            new CheckResult(first.outcome(), first.description() + others, first.remedy()),
                             first.layer(),
                             Set.of(),
-                            first.description() + others,
-                            first.remedy(),
                             Set.of());
                 })
                 .toList();
