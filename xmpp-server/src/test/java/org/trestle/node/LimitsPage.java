@@ -118,17 +118,13 @@ final class LimitsPage {
         page.row("Limit", "What free identities can take", "What accounts keep");
         page.row("`sessions`", "70 % together, and 25 % from one network", "At least 20 %");
         page.row(
-                "`routing-queues`",
-                "70 % together, or 90 % with queues of at most 64 KiB",
-                "The last 10 %, for recipients with a queue of at most 64 KiB");
-        page.row(
-                "`presence-tracking`",
-                "70 % together, or 90 % with a few recipients per sender",
-                "Their presence is always delivered. The last 10 % records it for a few recipients per sender.");
-        page.row(
                 "`upload-storage`",
                 "Nothing; only registered accounts can upload",
                 "Each account's quota, until the total is reached");
+        page.text("""
+                `routing-queues` and `presence-tracking` apply the shares above a quarter of the budget, so one account can hold a little more than half.
+                A sender with at most 64 KiB in short queues, or with a few recipients of its presence, may exceed the share of its group.
+                """);
         page.text("""
                 The seats of a call go to participants in the order of their arrival, so one holder of the link can take them all. Guests with the same link differ
                 only in their network. A limit per network would refuse an office whose people share one address, and would not stop a holder with

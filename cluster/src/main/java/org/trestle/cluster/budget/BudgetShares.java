@@ -26,6 +26,8 @@ public final class BudgetShares {
 
     private static final int SMALL_CONSUMER_RESERVE_DIVISOR = 16;
 
+    private static final int UNCONTENDED_DIVISOR = 4;
+
     private final ResourceBudget budget;
     private final Map<String, Long> held = new ConcurrentHashMap<>();
     private final Map<PrincipalClass, AtomicLong> heldByClass = new EnumMap<>(PrincipalClass.class);
@@ -76,6 +78,15 @@ public final class BudgetShares {
 
     public void release(Principal principal, long amount) {
         acquire(principal, -amount);
+    }
+
+    /**
+     * Returns whether more than a quarter of the budget would be in use with this amount. Below that, a caller that runs for
+     * every stanza may charge the {@link #budget} directly, and so avoid looking up the principal. One principal can then
+     * hold that quarter in addition to its share of the rest.
+     */
+    public boolean isContended(long amount) {
+        return budget.used() + amount > budget.limit() / UNCONTENDED_DIVISOR;
     }
 
     /** Returns what this principal alone holds. */

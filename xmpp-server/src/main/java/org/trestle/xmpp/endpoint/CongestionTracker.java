@@ -41,17 +41,18 @@ public final class CongestionTracker {
     }
 
     /**
-     * Reserves memory for a stanza that is about to be queued on the endpoint's event loop. Returns false if the stanza
+     * Reserves memory for a stanza that is about to be queued on the endpoint's event loop. Returns null if the stanza
      * does not fit. {@link #unreserve} releases the reservation. Thread-safe.
      */
-    public boolean reserve(Stanza stanza, Priority sender) {
+    public @Nullable RoutingCharge reserve(Stanza stanza, @Nullable StanzaSource source, Priority sender) {
         int size = stanza.footprint();
-        if (context.memory().tryAcquireRouting(size, sender, inFlightBytes.getAndAdd(size), MAX_IN_FLIGHT_BYTES)) {
-            return true;
+        RoutingCharge charge = context.memory()
+                .tryAcquireRouting(stanza, source, sender, inFlightBytes.getAndAdd(size), MAX_IN_FLIGHT_BYTES);
+        if (charge == null) {
+            inFlightBytes.addAndGet(-size);
+            context.meters().queueFull();
         }
-        inFlightBytes.addAndGet(-size);
-        context.meters().queueFull();
-        return false;
+        return charge;
     }
 
     /**
@@ -60,7 +61,7 @@ public final class CongestionTracker {
      */
     public boolean isBacklogged() {
         return inFlightBytes.get() > MemoryLimits.SMALL_BACKLOG_BYTES
-                && !context.memory().routing().admits(0, Priority.UNAUTHENTICATED);
+                && !context.memory().routing().budget().admits(0, Priority.UNAUTHENTICATED);
     }
 
     /**
@@ -72,10 +73,9 @@ public final class CongestionTracker {
     }
 
     /** Releases the reservation of a stanza that has reached the event loop or never will. Thread-safe. */
-    public void unreserve(Stanza stanza) {
-        int size = stanza.footprint();
-        inFlightBytes.addAndGet(-size);
-        context.memory().routing().release(size);
+    public void unreserve(RoutingCharge charge) {
+        inFlightBytes.addAndGet(-charge.bytes());
+        charge.release();
     }
 
     /**

@@ -118,6 +118,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     }
 
     /** Returns the principal to which this endpoint's work is charged. */
+    @Override
     public final Principal principal() {
         Principal known = principal;
         if (known == null) {

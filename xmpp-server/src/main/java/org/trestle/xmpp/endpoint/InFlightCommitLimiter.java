@@ -1,8 +1,9 @@
 package org.trestle.xmpp.endpoint;
 
 import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.budget.BudgetShares;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
@@ -18,24 +19,25 @@ final class InFlightCommitLimiter {
     private static final int PARSED_FACTOR = 4;
 
     private final Endpoint endpoint;
-    private final ResourceBudget budget;
+    private final BudgetShares shares;
     private int requests;
     private long bytes;
     private boolean full;
 
-    InFlightCommitLimiter(Endpoint endpoint, ResourceBudget budget) {
+    InFlightCommitLimiter(Endpoint endpoint, BudgetShares shares) {
         this.endpoint = endpoint;
-        this.budget = budget;
+        this.shares = shares;
     }
 
     void add(Stanza request, CompletionStage<?> done) {
         long size = (long) request.footprint() * PARSED_FACTOR;
-        budget.acquire(size);
+        Principal payer = endpoint.principal();
+        shares.acquire(payer, size);
         requests++;
         bytes += size;
         update();
         done.whenComplete((result, failure) -> endpoint.onLoop(() -> {
-            budget.release(size);
+            shares.release(payer, size);
             requests--;
             bytes -= size;
             update();
@@ -53,7 +55,9 @@ final class InFlightCommitLimiter {
     private void update() {
         boolean now = requests >= MAX_REQUESTS
                 || bytes >= MAX_BYTES
-                || (requests > 0 && !budget.admits(0, Priority.UNAUTHENTICATED));
+                || (requests > 0
+                        && !(shares.budget().admits(0, Priority.UNAUTHENTICATED)
+                                && shares.admits(endpoint.principal(), 0)));
         if (now != full) {
             full = now;
             endpoint.updateReading();

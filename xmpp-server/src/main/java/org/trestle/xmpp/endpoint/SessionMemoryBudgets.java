@@ -5,12 +5,17 @@ import io.netty.channel.EventLoop;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.BudgetShares;
 import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.stanza.Stanza;
 
 /**
  * This node's memory budgets for sessions and for stanza routing. Each endpoint reports its usage through its
@@ -31,7 +36,8 @@ public final class SessionMemoryBudgets {
 
     private final ResourceBudget heap;
     private final ResourceBudget output;
-    private final ResourceBudget routing;
+    private final BudgetShares routing;
+    private final JidPriorityClassifier priorities;
     private final ResourceBudget replicas;
     private final SessionShedder heapShedder;
     private final SessionShedder outputShedder;
@@ -49,11 +55,13 @@ public final class SessionMemoryBudgets {
      */
     private final AtomicLong largeReplicatedQueues = new AtomicLong();
 
-    public SessionMemoryBudgets(SessionLimits limits, Endpoints endpoints, MeterRegistry registry) {
+    public SessionMemoryBudgets(
+            SessionLimits limits, Endpoints endpoints, JidPriorityClassifier priorities, MeterRegistry registry) {
+        this.priorities = priorities;
         MemoryLimits memory = limits.memory();
         heap = new ResourceBudget(LimitedResource.SESSION_MEMORY, memory.sessions(), registry);
         output = new ResourceBudget(LimitedResource.SESSION_OUTPUT, memory.output(), registry);
-        routing = new ResourceBudget(LimitedResource.ROUTING_QUEUES, memory.routing(), registry);
+        routing = new ResourceBudget(LimitedResource.ROUTING_QUEUES, memory.routing(), registry).perPrincipal();
         replicas = new ResourceBudget(LimitedResource.SESSION_REPLICAS, memory.replicas(), registry);
         heapShedder =
                 new SessionShedder(heap, endpoints, EndpointMemoryAccounting::heapWeight, SessionShedder::endSession);
@@ -68,27 +76,39 @@ public final class SessionMemoryBudgets {
     }
 
     /**
-     * Reserves memory in the {@linkplain #routing budget for stanzas in transit} for a stanza that is about to be
-     * queued, and returns false if the stanza does not fit. If the target queue is short, the stanza may use more of
-     * the budget than its sender's priority normally allows. Anonymous senders may fill only half of any queue.
+     * Reserves memory in the {@linkplain #routing budget for stanzas in transit} for a stanza that is about to be queued,
+     * and returns null if the stanza does not fit. While the budget is contended, the sender must stay within its share. A
+     * sender that holds little may exceed the share of its group and of its priority if the target queue is short.
+     * Anonymous senders may fill only half of any queue.
      *
      * @param queued the bytes that the queue already holds
      * @param maxQueued the limit of that queue
      */
-    public boolean tryAcquireRouting(int bytes, Priority sender, long queued, long maxQueued) {
+    public @Nullable RoutingCharge tryAcquireRouting(
+            Stanza stanza, @Nullable StanzaSource source, Priority sender, long queued, long maxQueued) {
+        int bytes = stanza.footprint();
         boolean anonymous = sender == Priority.ANONYMOUS;
         if (queued + bytes > (anonymous ? maxQueued / 2 : maxQueued)) {
-            return false;
+            return null;
         }
-        boolean isShort = queued + bytes <= MemoryLimits.SMALL_BACKLOG_BYTES;
-        return routing.tryAcquire(bytes, !isShort ? sender : anonymous ? Priority.ACCOUNT : Priority.RESERVED);
+        if (sender == Priority.RESERVED || !routing.isContended(bytes)) {
+            return routing.budget().tryAcquire(bytes, sender) ? new RoutingCharge(routing, null, bytes) : null;
+        }
+        Principal payer = priorities.payerOf(stanza, sender, source == null ? null : source.principal());
+        if (Math.max(queued, routing.held(payer)) + bytes <= MemoryLimits.SMALL_BACKLOG_BYTES
+                && routing.budget().admits(bytes, anonymous ? Priority.ACCOUNT : Priority.RESERVED)) {
+            routing.acquire(payer, bytes);
+        } else if (!routing.tryAcquire(payer, bytes)) {
+            return null;
+        }
+        return new RoutingCharge(routing, payer, bytes);
     }
 
     /**
      * Returns the memory budget for stanzas that are being routed and have not yet reached their recipient's event
      * loop.
      */
-    public ResourceBudget routing() {
+    BudgetShares routing() {
         return routing;
     }
 

@@ -1,5 +1,7 @@
 package org.trestle.xmpp.endpoint;
 
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.Priority;
 
 /**
@@ -26,4 +28,9 @@ public interface StanzaSource {
      * receipt.
      */
     default void written() {}
+
+    /** Returns the principal of the sender, or null if only its address is known. */
+    default @Nullable Principal principal() {
+        return null;
+    }
 }

@@ -67,6 +67,16 @@ public final class JidPriorityClassifier {
         return principal(address, of(address), Principal.UNKNOWN);
     }
 
+    /**
+     * Returns the principal to which a stanza in transit is charged.
+     *
+     * @param known the principal of the stanza's source, if it has one
+     */
+    public Principal payerOf(Stanza stanza, Priority priority, @Nullable Principal known) {
+        Jid from = stanza.from();
+        return known != null ? known : from == null ? Principal.SERVER : principal(from, priority, Principal.UNKNOWN);
+    }
+
     /** Returns the principal of an address that has this priority and is connected from this network. */
     public Principal principal(Jid address, Priority priority, String network) {
         String name = address.bare().toString();

@@ -195,7 +195,7 @@ final class RoutingAndSessionWiring {
                 names::isComponent,
                 features::isInfrastructure,
                 new GuestAdmissionStore(services.cluster().tables())::spaceOf);
-        memory = new SessionMemoryBudgets(dependencies.limits(), endpoints, dependencies.registry());
+        memory = new SessionMemoryBudgets(dependencies.limits(), endpoints, priorities, dependencies.registry());
         router = new Router(
                 new RouterDependencies(
                         cluster,

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
@@ -33,6 +35,24 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
         assertTrue(back.drained() > 3);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void oneSenderLeavesRoomForAnotherOfItsKind(boolean registered) throws Exception {
+        Peer bridge = cluster.node(0).component("cb1");
+        Peer other = registered ? account(1, "alice") : anonymous(1);
+        Peer flooder = registered ? account(1, "mallory") : anonymous(1);
+        bridge.breakConnection();
+        cluster.settle();
+
+        flood(flooder, bridge.jid, 200, 20_000);
+        assertTrue(flooder.drained() > 0);
+        assertTrue(used(1, LimitedResource.ROUTING_QUEUES) < MEMORY.routing() * 6 / 10);
+        flood(other, bridge.jid, 3, 20_000);
+        track(cluster.node(1).component("cb1"));
+        cluster.settle();
+        assertEquals(0, other.drained());
+    }
+
     @Test
     void stanzasThatABridgeHasNotConfirmedAreBounded() throws Exception {
         Peer bridge = track(cluster.node(0).component("cb1")).blockWrites();
@@ -40,7 +60,7 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
         flood(alice, bridge.jid, 30, 200_000);
         alice.expectError(StanzaError.Condition.RESOURCE_CONSTRAINT, bridge.jid.toString());
         assertTrue(used(1, LimitedResource.ROUTING_QUEUES) <= MEMORY.routing());
-        assertTrue(used(0, LimitedResource.SESSION_MEMORY) > 3 * MIB);
+        assertTrue(used(0, LimitedResource.SESSION_MEMORY) > MEMORY.routing() * 4 / 10, "one account gets about half");
     }
 
     @Test

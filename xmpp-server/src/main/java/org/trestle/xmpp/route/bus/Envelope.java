@@ -3,6 +3,8 @@ package org.trestle.xmpp.route.bus;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.RoutingCharge;
+import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
@@ -89,5 +91,10 @@ public record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, S
                         && session.address().bareJid().equals(stanza.from())
                 ? stanza.withFrom(session.address())
                 : stanza;
+    }
+
+    /** Charges this stanza to the routing budget, for a queue of this size and limit. Returns null if it does not fit. */
+    public @Nullable RoutingCharge tryCharge(SessionMemoryBudgets memory, long queuedBytes, long maxQueuedBytes) {
+        return memory.tryAcquireRouting(stanza, source, priority(), queuedBytes, maxQueuedBytes);
     }
 }

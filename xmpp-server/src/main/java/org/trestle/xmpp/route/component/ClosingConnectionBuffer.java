@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
@@ -61,6 +62,7 @@ final class ClosingConnectionBuffer {
      */
     private static final class HeldStanzas {
         final Map<Stage, List<Envelope>> byStage = new EnumMap<>(Stage.class);
+        final List<RoutingCharge> charges = new ArrayList<>();
         long bytes;
         boolean released;
     }
@@ -130,9 +132,10 @@ final class ClosingConnectionBuffer {
             next.route(domain, envelope, excludedConnection);
             return;
         }
-        int size = envelope.stanza().footprint();
-        if (memory.tryAcquireRouting(size, envelope.priority(), held.bytes, MAX_HELD_BYTES)) {
-            held.bytes += size;
+        RoutingCharge charge = envelope.tryCharge(memory, held.bytes, MAX_HELD_BYTES);
+        if (charge != null) {
+            held.bytes += charge.bytes();
+            held.charges.add(charge);
             held.byStage.computeIfAbsent(stage, first -> new ArrayList<>()).add(envelope);
         } else {
             bounces.bounce(envelope.asSent(), StanzaBouncer.QUEUE_FULL);
@@ -159,7 +162,8 @@ final class ClosingConnectionBuffer {
 
     private void release(String domain, Closing closing, HeldStanzas held) {
         held.released = true;
-        memory.routing().release(held.bytes);
+        held.charges.forEach(RoutingCharge::release);
+        held.charges.clear();
         held.byStage.values().forEach(stanzas -> stanzas.forEach(each -> next.route(domain, each, closing.connection)));
         held.byStage.clear();
     }

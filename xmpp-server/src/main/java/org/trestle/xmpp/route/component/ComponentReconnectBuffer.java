@@ -13,6 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.policy.DrainingNodes;
 import org.trestle.xmpp.route.bus.Envelope;
@@ -46,6 +47,7 @@ final class ComponentReconnectBuffer implements ClusterSessionDirectory.Listener
 
     private static final class StanzaQueue {
         final List<Envelope> all = new ArrayList<>();
+        final List<RoutingCharge> charges = new ArrayList<>();
         long bytes;
         /**
          * Whether these stanzas must wait until older stanzas for the component have been confirmed, even if the
@@ -128,18 +130,19 @@ final class ComponentReconnectBuffer implements ClusterSessionDirectory.Listener
     private @Nullable StanzaQueue remove(QueueKey key) {
         StanzaQueue queue = queues.remove(key);
         if (queue != null) {
-            memory.routing().release(queue.bytes);
+            queue.charges.forEach(RoutingCharge::release);
         }
         return queue;
     }
 
     private boolean add(String domain, StanzaQueue queue, Envelope envelope) {
-        int size = envelope.stanza().footprint();
-        if (!memory.tryAcquireRouting(size, envelope.priority(), queue.bytes, MAX_QUEUE_BYTES)) {
+        RoutingCharge charge = envelope.tryCharge(memory, queue.bytes, MAX_QUEUE_BYTES);
+        if (charge == null) {
             recordBounced(domain, 1);
             return false;
         }
-        queue.bytes += size;
+        queue.bytes += charge.bytes();
+        queue.charges.add(charge);
         queue.all.add(envelope);
         return true;
     }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
@@ -52,9 +52,11 @@ final class ComponentResendQueue {
         final long id;
         final EventExecutor loop;
         final ComponentConnectionEntry to;
-        final ResourceBudget budget;
         /** The stanzas without a receipt, oldest first. */
         final Deque<Envelope> unconfirmed = new ArrayDeque<>();
+
+        /** The memory of the stanzas without a receipt, in the same order. */
+        final Deque<RoutingCharge> charges = new ArrayDeque<>();
 
         long unconfirmedBytes;
 
@@ -69,8 +71,7 @@ final class ComponentResendQueue {
 
         int secondsWithoutReceipt;
 
-        ConnectionQueue(long id, EventExecutor loop, ComponentConnectionEntry to, ResourceBudget budget) {
-            this.budget = budget;
+        ConnectionQueue(long id, EventExecutor loop, ComponentConnectionEntry to) {
             this.id = id;
             this.loop = loop;
             this.to = to;
@@ -78,14 +79,15 @@ final class ComponentResendQueue {
 
         boolean isSettled() {
             for (int lastQueueNumber = written; settled - lastQueueNumber < 0; settled++) {
-                release(unconfirmed.remove().stanza().footprint());
+                unconfirmed.remove();
+                release(charges.remove());
             }
             return unconfirmed.isEmpty();
         }
 
-        void release(long bytes) {
-            unconfirmedBytes -= bytes;
-            budget.release(bytes);
+        void release(RoutingCharge charge) {
+            unconfirmedBytes -= charge.bytes();
+            charge.release();
         }
     }
 
@@ -177,26 +179,24 @@ final class ComponentResendQueue {
         ConnectionQueue queue = currentQueues.get().get(to.domain());
         if (queue == null || !queue.to.connection().equals(to.connection())) {
             queue = new ConnectionQueue(
-                    (long) processId << Integer.SIZE | lastQueueNumber.incrementAndGet(),
-                    link.loop(),
-                    to,
-                    memory.routing());
+                    (long) processId << Integer.SIZE | lastQueueNumber.incrementAndGet(), link.loop(), to);
             currentQueues.get().put(to.domain(), queue);
             queues.put(queue.id, queue);
         }
         queue.isSettled();
-        int size = envelope.stanza().footprint();
-        if (!link.admits(to.node(), envelope)
-                || !memory.tryAcquireRouting(
-                        size, envelope.priority(), queue.unconfirmedBytes, MAX_UNCONFIRMED_BYTES)) {
+        RoutingCharge charge = link.admits(to.node(), envelope)
+                ? envelope.tryCharge(memory, queue.unconfirmedBytes, MAX_UNCONFIRMED_BYTES)
+                : null;
+        if (charge == null) {
             return Outcome.REFUSED;
         }
-        queue.unconfirmedBytes += size;
+        queue.unconfirmedBytes += charge.bytes();
         if (!link.send(to, envelope, queue.id, queue.settled + queue.unconfirmed.size() + 1)) {
-            queue.release(size);
+            queue.release(charge);
             return Outcome.UNREACHABLE;
         }
         queue.unconfirmed.add(envelope);
+        queue.charges.add(charge);
         return Outcome.SENT;
     }
 
@@ -267,7 +267,8 @@ final class ComponentResendQueue {
             queue.isSettled();
             List<Envelope> left = List.copyOf(queue.unconfirmed);
             queue.unconfirmed.clear();
-            queue.release(queue.unconfirmedBytes);
+            queue.charges.forEach(queue::release);
+            queue.charges.clear();
             queue.written = queue.settled;
             currentQueues.get().remove(queue.to.domain(), queue);
             List<Envelope> newer = reconnectBuffer.drain(queue.to.domain());

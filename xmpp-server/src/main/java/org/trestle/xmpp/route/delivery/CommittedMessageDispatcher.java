@@ -9,6 +9,7 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.jid.FullJid;
@@ -99,13 +100,14 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
     }
 
     private void enqueue(ClientSession session, Message message, long index, Priority sender, boolean copy) {
-        if (!session.congestion().reserve(message, sender)) {
+        StanzaSource source = sourceOf(message, sender);
+        RoutingCharge charge = session.congestion().reserve(message, source, sender);
+        if (charge == null) {
             session.runLater(() -> bounces.bounce(message, StanzaBouncer.QUEUE_FULL));
             return;
         }
-        StanzaSource source = sourceOf(message, sender);
         delivery.deliverFromLog(session, () -> {
-            session.congestion().unreserve(message);
+            session.congestion().unreserve(charge);
             write(session, message, index, source, sender, copy);
         });
     }

@@ -1,10 +1,15 @@
 package org.trestle.xmpp.route.delivery;
 
+import com.google.common.collect.Interner;
+import com.google.common.collect.Interners;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.BudgetShares;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.jid.Jid;
@@ -46,26 +51,38 @@ final class DeliveredPresenceIndex {
      */
     private static final int FEW_ENTRIES = 4;
 
+    /** Stands for the payer of an entry that counts against no share. */
+    private static final Principal UNATTRIBUTED = Principal.SERVER;
+
     private final Map<PresenceSenderIdentity, Set<Watcher>> watchersBySender = new ConcurrentHashMap<>();
-    private final Map<String, Set<ReceivedPresence>> receivedByAudience = new ConcurrentHashMap<>();
+
+    /** The entries of each audience, each with the principal that pays for it or {@link #UNATTRIBUTED}. */
+    private final Map<String, Map<ReceivedPresence, Principal>> receivedByAudience = new ConcurrentHashMap<>();
+
+    /** Lets the entries of a sender on another node share one object, which their footprint does not include. */
+    private final Interner<Principal> payers = Interners.newWeakInterner();
+
     private final int maxPerAudience;
     private final ResourceBudget budget;
+    private final BudgetShares shares;
 
     /** @param maxPerAudience the maximum number of senders whose presence is tracked for one session or component */
     DeliveredPresenceIndex(int maxPerAudience, ResourceBudget budget) {
         this.budget = budget;
+        this.shares = budget.perPrincipal();
         this.maxPerAudience = maxPerAudience;
     }
 
     /**
      * Returns whether the index contains this sender's presence for the recipient, or has room to add it. Each
      * recipient has a limit on its entries. An anonymous sender that is already tracked for {@link #FEW_ENTRIES} or
-     * more recipients is admitted only up to half of that limit.
+     * more recipients is admitted only up to half of that limit. While the budget is contended, any sender with that
+     * many entries must stay within the share of its principal.
      */
-    boolean admits(PresenceSenderIdentity from, Watcher receiver, Priority sender) {
+    boolean admits(PresenceSenderIdentity from, Watcher receiver, Priority sender, Supplier<Principal> payer) {
         ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
-        Set<ReceivedPresence> existing = receivedByAudience.getOrDefault(receiver.audience, Set.of());
-        if (existing.contains(entry)) {
+        Map<ReceivedPresence, Principal> existing = receivedByAudience.getOrDefault(receiver.audience, Map.of());
+        if (existing.containsKey(entry)) {
             return true;
         }
         Priority priority =
@@ -73,7 +90,9 @@ final class DeliveredPresenceIndex {
         if (existing.size() >= (priority == Priority.ANONYMOUS ? maxPerAudience / 2 : maxPerAudience)) {
             return false;
         }
-        boolean admitted = budget.admits(entry.footprint(), priority);
+        int bytes = entry.footprint();
+        boolean admitted = budget.admits(bytes, priority)
+                && (!shares.isContended(bytes) || hasFewEntries(from) || shares.admits(payer.get(), bytes));
         if (!admitted) {
             budget.recordRefusal();
         }
@@ -88,19 +107,30 @@ final class DeliveredPresenceIndex {
      * Records that a recipient has received a sender's available presence. Returns false if the index has no room; see
      * {@link #admits}.
      */
-    boolean add(PresenceSenderIdentity from, Watcher receiver, Priority sender) {
-        if (!admits(from, receiver, sender)) {
+    boolean add(PresenceSenderIdentity from, Watcher receiver, Priority sender, Supplier<Principal> payer) {
+        if (!admits(from, receiver, sender, payer)) {
             return false;
         }
         ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
+        Principal charged = shares.isContended(entry.footprint()) ? payers.intern(payer.get()) : UNATTRIBUTED;
         receivedByAudience.compute(receiver.audience, (audience, entries) -> {
-            if (entries == null || !entries.contains(entry)) {
-                budget.acquire(entry.footprint());
+            Map<ReceivedPresence, Principal> all = entries == null ? new ConcurrentHashMap<>(4) : entries;
+            if (all.putIfAbsent(entry, charged) == null) {
+                charge(charged, entry.footprint());
             }
-            return with(entries, entry);
+            return all;
         });
         watchersBySender.compute(from, (same, receivers) -> with(receivers, receiver));
         return true;
+    }
+
+    /** Adds {@code bytes}, which may be negative, to the budget. */
+    private void charge(Principal payer, int bytes) {
+        if (payer.equals(UNATTRIBUTED)) {
+            budget.acquire(bytes);
+        } else {
+            shares.acquire(payer, bytes);
+        }
     }
 
     /** Removes an entry and returns whether it existed. */
@@ -127,22 +157,23 @@ final class DeliveredPresenceIndex {
     private void removeReceived(PresenceSenderIdentity from, Watcher receiver) {
         ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
         receivedByAudience.computeIfPresent(receiver.audience, (audience, entries) -> {
-            if (entries.contains(entry)) {
-                budget.release(entry.footprint());
+            Principal payer = entries.remove(entry);
+            if (payer != null) {
+                charge(payer, -entry.footprint());
             }
-            return without(entries, entry);
+            return entries.isEmpty() ? null : entries;
         });
     }
 
     /** Removes all entries of a receiving session or component. */
     void removeAudience(String audience) {
-        Set<ReceivedPresence> entries = receivedByAudience.remove(audience);
+        Map<ReceivedPresence, Principal> entries = receivedByAudience.remove(audience);
         if (entries != null) {
-            for (ReceivedPresence entry : entries) {
-                budget.release(entry.footprint());
+            entries.forEach((entry, payer) -> {
+                charge(payer, -entry.footprint());
                 watchersBySender.computeIfPresent(
                         entry.from, (sender, receivers) -> without(receivers, new Watcher(audience, entry.to)));
-            }
+            });
         }
     }
 
@@ -151,7 +182,7 @@ final class DeliveredPresenceIndex {
      * recipient has received may not have been recorded.
      */
     boolean isFull(String audience) {
-        Set<ReceivedPresence> entries = receivedByAudience.get(audience);
+        Map<ReceivedPresence, Principal> entries = receivedByAudience.get(audience);
         return (entries != null && entries.size() >= maxPerAudience) || !budget.admits(ENTRY_BYTES, Priority.ACCOUNT);
     }
 
@@ -162,9 +193,9 @@ final class DeliveredPresenceIndex {
 
     /** Returns whether the recipient has received the presence of any session of this address. */
     boolean hasPresenceOf(String audience, Jid from) {
-        Set<ReceivedPresence> entries = receivedByAudience.get(audience);
+        Map<ReceivedPresence, Principal> entries = receivedByAudience.get(audience);
         return entries != null
-                && entries.stream().anyMatch(entry -> entry.from.jid().equals(from));
+                && entries.keySet().stream().anyMatch(entry -> entry.from.jid().equals(from));
     }
 
     /** Returns all tracked senders. The caller uses this to find the addresses of a component that has disconnected. */
@@ -177,9 +208,9 @@ final class DeliveredPresenceIndex {
      * component has received.
      */
     void forEach(String audience, BiConsumer<PresenceSenderIdentity, Jid> fromAndTo) {
-        Set<ReceivedPresence> entries = receivedByAudience.get(audience);
+        Map<ReceivedPresence, Principal> entries = receivedByAudience.get(audience);
         if (entries != null) {
-            entries.forEach(entry -> fromAndTo.accept(entry.from, entry.to));
+            entries.keySet().forEach(entry -> fromAndTo.accept(entry.from, entry.to));
         }
     }
 

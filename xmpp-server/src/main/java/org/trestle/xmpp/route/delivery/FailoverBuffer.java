@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeBus;
+import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.bus.Envelope;
@@ -43,7 +44,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         void ended(String session, RecipientSelectionMode recipient, Envelope envelope);
     }
 
-    private record BufferedStanza(RecipientSelectionMode recipient, Envelope envelope) {}
+    private record BufferedStanza(RecipientSelectionMode recipient, Envelope envelope, RoutingCharge charge) {}
 
     /** The stanzas for one session. */
     private static final class SessionQueue {
@@ -131,13 +132,15 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         SessionQueue queue = loopBuffer.bySession.getOrDefault(to.session(), new SessionQueue(to.account()));
         int size = envelope.stanza().footprint();
         long maxLoopBytes = envelope.priority().shareOf(MAX_LOOP_BYTES);
-        if (loopBuffer.bytes + size > maxLoopBytes
-                || !memory.tryAcquireRouting(size, envelope.priority(), queue.bytes, MAX_SESSION_BYTES)) {
+        RoutingCharge charge = loopBuffer.bytes + size > maxLoopBytes
+                ? null
+                : envelope.tryCharge(memory, queue.bytes, MAX_SESSION_BYTES);
+        if (charge == null) {
             return false;
         }
         loopBuffer.bytes += size;
         queue.bytes += size;
-        queue.all.add(new BufferedStanza(recipient, envelope));
+        queue.all.add(new BufferedStanza(recipient, envelope, charge));
         Jid from = envelope.stanza().from();
         if (envelope.stanza() instanceof Message && from != null) {
             for (Jid sender : sendersOf.apply(from)) {
@@ -178,7 +181,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
             buffersByLoop.remove(loop); // Deliveries take a fast path while this map is empty.
         }
         loopBuffer.bytes -= buffered.bytes;
-        memory.routing().release(buffered.bytes);
+        buffered.all.forEach(each -> each.charge.release());
         for (Jid sender : buffered.messageSenders) {
             loopBuffer.bySender.computeIfPresent(
                     sender, (key, queues) -> queues.remove(buffered) && queues.isEmpty() ? null : queues);

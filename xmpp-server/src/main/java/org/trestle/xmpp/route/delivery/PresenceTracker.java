@@ -14,6 +14,7 @@ import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -21,6 +22,7 @@ import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
@@ -45,6 +47,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     private final Tables tables;
     private final LocalDomains domains;
     private final Endpoints endpoints;
+    private final JidPriorityClassifier priorities;
     private final RoutingFrameSender link;
     private final RouteMeters meters;
     private final DeliveredPresenceIndex ledger;
@@ -61,6 +64,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         this.tables = dependencies.cluster().tables();
         this.domains = dependencies.domains();
         this.endpoints = dependencies.endpoints();
+        this.priorities = dependencies.priorities();
         this.link = link;
         this.meters = meters;
         this.ledger = new DeliveredPresenceIndex(
@@ -90,7 +94,13 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
             return false;
         }
         PresenceSenderIdentity sender = PresenceSenderIdentity.of(from, envelope.source());
-        return !ledger.hasFewEntries(sender) && !ledger.admits(sender, watcher(endpoint, to), Priority.ANONYMOUS);
+        return !ledger.hasFewEntries(sender)
+                && !ledger.admits(sender, watcher(endpoint, to), Priority.ANONYMOUS, payerOf(presence, envelope));
+    }
+
+    private Supplier<Principal> payerOf(Presence presence, Envelope envelope) {
+        StanzaSource source = envelope.source();
+        return () -> priorities.payerOf(presence, envelope.priority(), source == null ? null : source.principal());
     }
 
     /** Returns whether the endpoint has received available presence from the sender of this presence. */
@@ -111,7 +121,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
                 && !from.equals(endpoint.address())
                 && !isFromRemoteUser(from, envelope.priority())) {
             PresenceSenderIdentity sender = PresenceSenderIdentity.of(from, envelope.source());
-            if (!track(sender, watcher(endpoint, to), envelope.priority())) {
+            if (!track(sender, watcher(endpoint, to), envelope.priority(), payerOf(presence, envelope))) {
                 return;
             }
             if (endpoint instanceof ClientSession session) {
@@ -161,8 +171,12 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
      * Records that a recipient has received a sender's presence. Returns false if the {@link DeliveredPresenceIndex} is
      * full.
      */
-    private boolean track(PresenceSenderIdentity from, DeliveredPresenceIndex.Watcher watcher, Priority sender) {
-        if (!ledger.add(from, watcher, sender)) {
+    private boolean track(
+            PresenceSenderIdentity from,
+            DeliveredPresenceIndex.Watcher watcher,
+            Priority sender,
+            Supplier<Principal> payer) {
+        if (!ledger.add(from, watcher, sender, payer)) {
             meters.untracked();
             return false;
         }
@@ -173,6 +187,11 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
             verifySenders();
         }
         return true;
+    }
+
+    /** Tracks presence that another node has already delivered, and that therefore cannot be refused to its sender. */
+    private void trackDelivered(PresenceSenderIdentity from, DeliveredPresenceIndex.Watcher watcher) {
+        track(from, watcher, Priority.ACCOUNT, () -> priorities.principal(from.jid()));
     }
 
     Set<PresenceSender> presenceSenders(ClientSession session) {
@@ -186,10 +205,9 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
     /** Restores the tracking for a migrated session, and notifies it of the senders that have ended in the meantime. */
     void restorePresenceSenders(ClientSession session, Set<PresenceSender> known) {
         for (PresenceSender each : known) {
-            track(
+            trackDelivered(
                     new PresenceSenderIdentity(Jid.of(each.jid()), each.session()),
-                    new DeliveredPresenceIndex.Watcher(session.audience(), session.address()),
-                    Priority.ACCOUNT);
+                    new DeliveredPresenceIndex.Watcher(session.audience(), session.address()));
         }
     }
 
@@ -244,7 +262,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
         if (!seen.available()) {
             ledger.remove(seen.from(), watcher);
         } else {
-            track(seen.from(), watcher, Priority.ACCOUNT);
+            trackDelivered(seen.from(), watcher);
         }
     }
 

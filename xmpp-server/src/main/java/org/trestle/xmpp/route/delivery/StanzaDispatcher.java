@@ -10,6 +10,7 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.OutboundQueueLimiter;
+import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
@@ -130,7 +131,9 @@ public final class StanzaDispatcher {
         Stanza stanza = envelope.stanza();
         Priority sender = senderOf(envelope);
         boolean refusable = sender != null && OutboundQueueLimiter.isRefusable(stanza, sender);
-        if (!endpoint.congestion().reserve(stanza, sender != null && refusable ? sender : Priority.RESERVED)) {
+        RoutingCharge charge = endpoint.congestion()
+                .reserve(stanza, envelope.source(), sender != null && refusable ? sender : Priority.RESERVED);
+        if (charge == null) {
             if (refusable) {
                 refuse(endpoint, envelope);
             } else {
@@ -147,7 +150,7 @@ public final class StanzaDispatcher {
             paused.pauseReading(holder);
         }
         Runnable delivery = () -> {
-            endpoint.congestion().unreserve(stanza);
+            endpoint.congestion().unreserve(charge);
             if (paused != null) {
                 paused.resumeReading(holder);
             }
@@ -161,7 +164,7 @@ public final class StanzaDispatcher {
             endpoint.loop().execute(() -> order.deliver(position, delivery));
             return true;
         } catch (RejectedExecutionException stopped) {
-            endpoint.congestion().unreserve(stanza);
+            endpoint.congestion().unreserve(charge);
             return false;
         }
     }

@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.xmpp.jid.Jid;
@@ -28,9 +29,9 @@ final class DeliveredPresenceIndexTest {
 
     @Test
     void removingASenderReturnsEachRecipientOnce() {
-        ledger.add(ALICE, BOB, Priority.ACCOUNT);
-        ledger.add(ALICE, BOB, Priority.ACCOUNT);
-        ledger.add(ALICE, DAVE, Priority.ACCOUNT);
+        add(ALICE, BOB);
+        add(ALICE, BOB);
+        add(ALICE, DAVE);
         assertEquals(Set.of(BOB, DAVE), ledger.removeSender(ALICE));
         assertEquals(Set.of(), ledger.removeSender(ALICE));
         assertEquals(0, ledger.size());
@@ -38,7 +39,7 @@ final class DeliveredPresenceIndexTest {
 
     @Test
     void aRemovedEntryIsNotReturnedAgain() {
-        ledger.add(ALICE, BOB, Priority.ACCOUNT);
+        add(ALICE, BOB);
         assertTrue(ledger.remove(ALICE, BOB));
         assertFalse(ledger.remove(ALICE, BOB));
         assertEquals(Set.of(), ledger.removeSender(ALICE));
@@ -46,9 +47,9 @@ final class DeliveredPresenceIndexTest {
 
     @Test
     void aRecipientThatLeftIsRemovedEverywhere() {
-        ledger.add(ALICE, BOB, Priority.ACCOUNT);
-        ledger.add(CAROL, BOB, Priority.ACCOUNT);
-        ledger.add(CAROL, DAVE, Priority.ACCOUNT);
+        add(ALICE, BOB);
+        add(CAROL, BOB);
+        add(CAROL, DAVE);
         ledger.removeAudience("s1");
         assertEquals(Set.of(DAVE), ledger.removeSender(CAROL));
         assertEquals(0, ledger.size());
@@ -56,11 +57,38 @@ final class DeliveredPresenceIndexTest {
 
     @Test
     void sendersPerRecipientAreBounded() {
-        assertTrue(ledger.add(ALICE, BOB, Priority.ACCOUNT));
-        assertTrue(ledger.add(CAROL, BOB, Priority.ACCOUNT));
-        assertFalse(ledger.add(new PresenceSenderIdentity(Jid.of("eve@trestle.test/e"), ""), BOB, Priority.ACCOUNT));
-        assertTrue(ledger.add(ALICE, BOB, Priority.ACCOUNT));
+        assertTrue(add(ALICE, BOB));
+        assertTrue(add(CAROL, BOB));
+        assertFalse(add(new PresenceSenderIdentity(Jid.of("eve@trestle.test/e"), ""), BOB));
+        assertTrue(add(ALICE, BOB));
         ledger.removeSender(ALICE);
-        assertTrue(ledger.add(new PresenceSenderIdentity(Jid.of("eve@trestle.test/e"), ""), BOB, Priority.ACCOUNT));
+        assertTrue(add(new PresenceSenderIdentity(Jid.of("eve@trestle.test/e"), ""), BOB));
+    }
+
+    private boolean add(PresenceSenderIdentity from, Watcher receiver) {
+        return ledger.add(
+                from,
+                receiver,
+                Priority.ACCOUNT,
+                () -> Principal.account(from.jid().bare().toString()));
+    }
+
+    private int addUntilRefused(PresenceSenderIdentity from) {
+        int added = 0;
+        while (add(from, new Watcher(from.session() + "-" + added, BOB.to()))) {
+            added++;
+        }
+        return added;
+    }
+
+    @Test
+    void oneAccountLeavesRoomForTheContactsOfAnother() {
+        int first = addUntilRefused(ALICE);
+        assertTrue(budget.used() < budget.limit() * 6 / 10, budget.used() + " bytes");
+        assertTrue(addUntilRefused(CAROL) > 5);
+        ledger.removeSender(ALICE);
+        ledger.removeSender(CAROL);
+        assertEquals(0, budget.used());
+        assertEquals(first, addUntilRefused(ALICE));
     }
 }

@@ -1,0 +1,21 @@
+package org.trestle.xmpp.endpoint;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.BudgetShares;
+import org.trestle.cluster.budget.Principal;
+
+/**
+ * The memory that one queued stanza holds in the routing budget.
+ *
+ * @param payer null if the stanza counts against no principal's share
+ */
+public record RoutingCharge(BudgetShares shares, @Nullable Principal payer, int bytes) {
+    /** Returns the memory. Must be called once. Thread-safe. */
+    public void release() {
+        if (payer == null) {
+            shares.budget().release(bytes);
+        } else {
+            shares.release(payer, bytes);
+        }
+    }
+}
