@@ -3,12 +3,14 @@ package org.trestle.deploy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -159,17 +161,12 @@ final class FileTransferIT {
         RawClient ann = login(3);
         String host = ask(ann, "get", "proxy.", "<query xmlns='http://jabber.org/protocol/bytestreams'/>");
         assertEquals(cluster.node(3).address(), RawClient.attribute(host, "host"));
-        int port = Integer.parseInt(RawClient.attribute(host, "port"));
+        assertEquals(cluster.node(3).sharedPort(), Integer.parseInt(RawClient.attribute(host, "port")));
         String hash = HexFormat.of()
                 .formatHex(MessageDigest.getInstance("SHA-1")
                         .digest(("s1" + ann.jid() + "bob@example.com/phone").getBytes(UTF_8)));
-        try (Socket target = new Socket(cluster.node(1).address(), port);
-                Socket requester = new Socket(cluster.node(2).address(), port)) {
-            for (Socket socket : List.of(target, requester)) {
-                socket.setSoTimeout(60_000);
-                socket.getOutputStream().write(("\5\1\0\5\1\0\3(" + hash + "\0\0").getBytes(UTF_8));
-                assertEquals(0, socket.getInputStream().readNBytes(49)[3]);
-            }
+        try (Socket target = connectToProxy(1, hash);
+                Socket requester = connectToProxy(2, hash)) {
             String reply = ask(
                     ann,
                     "set",
@@ -183,6 +180,43 @@ final class FileTransferIT {
             requester.shutdownOutput();
             assertArrayEquals(content, received.get());
         }
+    }
+
+    @Test
+    @Order(2)
+    void revokingTheRecipientsLoginsEndsARunningTransfer() throws Exception {
+        cluster.addUser("bob", PASSWORD);
+        RawClient bob = RawClient.tls(cluster.node(1), "127.0.0.1");
+        closing.add(bob);
+        bob.login(TestCluster.DOMAIN, "bob", PASSWORD);
+        RawClient ann = login(3);
+        String hash = HexFormat.of()
+                .formatHex(MessageDigest.getInstance("SHA-1").digest(("s2" + ann.jid() + bob.jid()).getBytes(UTF_8)));
+        try (Socket target = connectToProxy(1, hash);
+                Socket requester = connectToProxy(2, hash)) {
+            String reply = ask(
+                    ann,
+                    "set",
+                    "proxy.",
+                    "<query xmlns='http://jabber.org/protocol/bytestreams' sid='s2'><activate>" + bob.jid()
+                            + "</activate></query>");
+            assertEquals("result", RawClient.attribute(reply, "type"));
+            requester.getOutputStream().write(1);
+            assertEquals(1, target.getInputStream().read());
+
+            cluster.node(3).command("xmpp", "user", "revoke", "bob@" + TestCluster.DOMAIN);
+            requester.getOutputStream().write(2);
+            assertThrows(SocketException.class, () -> target.getInputStream().read());
+        }
+    }
+
+    private Socket connectToProxy(int node, String hash) throws IOException {
+        Socket socket =
+                new Socket(cluster.node(node).address(), cluster.node(node).sharedPort());
+        socket.setSoTimeout(60_000);
+        socket.getOutputStream().write(("\5\1\0\5\1\0\3(" + hash + "\0\0").getBytes(UTF_8));
+        assertEquals(0, socket.getInputStream().readNBytes(49)[3]);
+        return socket;
     }
 
     @Test

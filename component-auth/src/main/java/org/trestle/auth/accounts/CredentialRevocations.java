@@ -47,6 +47,11 @@ public final class CredentialRevocations {
                 || AccountStatus.decode(tables.get(AccountStatus.TABLE, jid)).isDisabledOrSuspended();
     }
 
+    /** Like {@link #isRevoked}, for a holder that does not end by itself when the account is deleted. */
+    public boolean isRevokedOrDeleted(String jid, LoginCredential credential) {
+        return tables.get(ReplicatedAccountStore.TABLE, jid) == null || isRevoked(jid, credential);
+    }
+
     /** Returns a number that grows whenever all credentials of the account are revoked together. It starts at 0. */
     public long minGeneration(String jid) {
         return RevocationRecord.decode(tables.get(TABLE, jid)).minGeneration();

@@ -217,7 +217,13 @@ final class ProxyConnection extends ChannelInboundHandlerAdapter {
 
     private void send(ProxyMessage.Kind kind, byte[] payload) {
         sending = true;
-        proxy.send(Objects.requireNonNull(pairing).partner(), kind, payload)
+        ProxyMessage.Pairing paired = Objects.requireNonNull(pairing);
+        // Every piece of data passes here, and so does the periodic check of an idle or stalled transfer.
+        if (proxy.isRevoked(paired)) {
+            reset();
+            return;
+        }
+        proxy.send(paired.partner(), kind, payload)
                 .whenCompleteAsync(
                         (reply, failure) -> {
                             sending = false;

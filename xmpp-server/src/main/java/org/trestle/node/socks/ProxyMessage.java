@@ -1,7 +1,11 @@
 package org.trestle.node.socks;
 
+import java.util.ArrayList;
+import java.util.List;
+import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.xmpp.feature.FileTransferEndpoints.Login;
 
 /**
  * A request to one connection of the proxy, which may be on another node.
@@ -46,18 +50,30 @@ record ProxyMessage(Kind kind, long connection, byte[] payload) {
     record Address(NodeId node, long connection) {}
 
     /** The address of the other party's connection, and the account that activated the bytestream. */
-    record Pairing(Address partner, String account) {
+    record Pairing(Address partner, String account, List<Login> logins) {
         byte[] encode() {
             return FORMAT.write(out -> {
                 out.writeUTF(partner.node().value());
                 out.writeLong(partner.connection());
                 out.writeUTF(account);
+                for (Login login : logins) {
+                    out.writeUTF(login.account());
+                    out.writeUTF(login.credential().encode());
+                }
             });
         }
 
         static Pairing decode(byte[] bytes) {
-            return FORMAT.read(
-                    bytes, in -> new Pairing(new Address(new NodeId(in.readUTF()), in.readLong()), in.readUTF()));
+            return FORMAT.read(bytes, in -> {
+                Address partner = new Address(new NodeId(in.readUTF()), in.readLong());
+                String account = in.readUTF();
+                // Earlier releases send no logins, and ignore them.
+                List<Login> logins = new ArrayList<>();
+                while (in.available() > 0) {
+                    logins.add(new Login(in.readUTF(), LoginCredential.decode(in.readUTF())));
+                }
+                return new Pairing(partner, account, logins);
+            });
         }
     }
 

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
@@ -29,6 +30,7 @@ import org.trestle.net.EnumMetricCounters;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.port.SharedPortProtocol;
 import org.trestle.xmpp.feature.FileTransferEndpoints;
+import org.trestle.xmpp.feature.FileTransferEndpoints.Login;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaErrorException;
@@ -63,6 +65,7 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
     final ProxySettingsStore settings;
 
     private final Cluster cluster;
+    private final CredentialRevocations revocations;
     private final DefaultAddress defaultAddress;
     private final ListenerConnectionLimiter admission;
     private final Counter refusals;
@@ -83,6 +86,7 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
 
     public SocksProxy(Cluster cluster, DefaultAddress defaultAddress, Timers timers, MeterRegistry registry) {
         this.cluster = cluster;
+        this.revocations = new CredentialRevocations(cluster.tables());
         this.defaultAddress = defaultAddress;
         this.timers = timers;
         this.settings = new ProxySettingsStore(cluster.tables());
@@ -207,6 +211,12 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
         return byAccount.tryAcquire(account);
     }
 
+    /** Returns whether the login of a party to this transfer has been revoked, or its account deleted. */
+    boolean isRevoked(ProxyMessage.Pairing pairing) {
+        return pairing.logins().stream()
+                .anyMatch(login -> revocations.isRevokedOrDeleted(login.account(), login.credential()));
+    }
+
     void discharge(String account) {
         byAccount.release(account);
     }
@@ -237,14 +247,14 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
     }
 
     @Override
-    public CompletionStage<Void> activate(String hash, BareJid account) {
+    public CompletionStage<Void> activate(String hash, BareJid account, List<Login> logins) {
         if (!activations.tryAcquire(account.toString())) {
             return refuse(ProxyMessage.Reply.LIMIT);
         }
         CompletionStage<Void> done = find(hash).thenCompose(found -> switch (found.size()) {
             case 0 -> refuse(StanzaError.Condition.ITEM_NOT_FOUND, "no connection to the proxy matches this stream");
             case 1 -> refuse(StanzaError.Condition.NOT_ALLOWED, "only one party is connected to the proxy");
-            case 2 -> join(found.get(0), found.get(1), account.toString());
+            case 2 -> join(found.get(0), found.get(1), account.toString(), logins);
             default -> refuse(StanzaError.Condition.NOT_ALLOWED, "more than two connections match this stream");
         });
         return done.whenComplete((result, failure) -> activations.release(account.toString()));
@@ -274,11 +284,12 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
     }
 
     /** Pairs both connections before it starts either, so that no bytes arrive at a connection that is not ready. */
-    private CompletionStage<Void> join(ProxyMessage.Address one, ProxyMessage.Address other, String account) {
+    private CompletionStage<Void> join(
+            ProxyMessage.Address one, ProxyMessage.Address other, String account, List<Login> logins) {
         byte[] nothing = new byte[0];
-        return require(one, ProxyMessage.Kind.PAIR, new ProxyMessage.Pairing(other, account).encode())
+        return require(one, ProxyMessage.Kind.PAIR, new ProxyMessage.Pairing(other, account, logins).encode())
                 .thenCompose(first -> require(
-                                other, ProxyMessage.Kind.PAIR, new ProxyMessage.Pairing(one, account).encode())
+                                other, ProxyMessage.Kind.PAIR, new ProxyMessage.Pairing(one, account, logins).encode())
                         .thenCompose(second -> require(one, ProxyMessage.Kind.START, nothing))
                         .thenCompose(started -> require(other, ProxyMessage.Kind.START, nothing))
                         .whenComplete((started, failure) -> {

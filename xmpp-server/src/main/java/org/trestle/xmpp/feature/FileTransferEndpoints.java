@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature;
 
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.LoginCredential;
@@ -35,10 +36,11 @@ public interface FileTransferEndpoints {
         StreamHost address(boolean outside);
 
         /**
-         * Activates a bytestream: starts relaying between the two SOCKS5 connections that presented this hash, even if
-         * they are on different nodes.
+         * Activates a bytestream: starts relaying between the two SOCKS5 connections that presented this hash, even if  they are on different nodes.
+         *
+         * @param logins the logins of the local parties. The transfer ends when one of them is revoked.
          */
-        CompletionStage<Void> activate(String hash, BareJid account);
+        CompletionStage<Void> activate(String hash, BareJid account, List<Login> logins);
     }
 
     /** Returns the upload service, or null while it is not offered. */
@@ -53,4 +55,7 @@ public interface FileTransferEndpoints {
 
     /** An implementation that offers neither HTTP upload nor the SOCKS5 proxy. */
     FileTransferEndpoints NONE = new FileTransferEndpoints() {};
+
+    /** The login of a party to a transfer. {@code account} is its bare JID. */
+    record Login(String account, LoginCredential credential) {}
 }

@@ -29,13 +29,19 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.auth.accounts.CredentialRevocations;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.Tables;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.upload.InMemoryMembers;
 import org.trestle.xmpp.feature.FileTransferEndpoints;
+import org.trestle.xmpp.feature.FileTransferEndpoints.Login;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaErrorException;
@@ -52,6 +58,8 @@ final class SocksProxyTest {
     private final List<SharedPort> ports = new ArrayList<>();
     private final List<Socket> sockets = new ArrayList<>();
     private final ExecutorService writers = Executors.newCachedThreadPool();
+
+    private List<Login> logins = List.of();
 
     @BeforeEach
     void start() throws Exception {
@@ -108,7 +116,7 @@ final class SocksProxyTest {
     }
 
     private void activate(int node, String hash) throws Exception {
-        proxies.get(node).activate(hash, ALICE).toCompletableFuture().get(1, TimeUnit.MINUTES);
+        proxies.get(node).activate(hash, ALICE, logins).toCompletableFuture().get(1, TimeUnit.MINUTES);
     }
 
     private StanzaError.Condition refusal(int node, String hash) {
@@ -259,5 +267,44 @@ final class SocksProxyTest {
                             ? hashes.stream().allMatch(hash -> hash.matches("[0-9a-f]{40}"))
                             : hashes.equals(List.of(HASH)));
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"device, true", "device, false", "all, true", "deletion, false"})
+    void aRevocationEndsOnlyTheTransfersOfThatLogin(String revocation, boolean sending) throws Exception {
+        Tables tables = nodes.get(0).tables();
+        CredentialRevocations revocations = new CredentialRevocations(tables);
+        List<Socket> parties = new ArrayList<>();
+        for (String account : List.of("bob@example.com", ALICE.toString())) {
+            tables.commit(Change.of().put("users", account, new byte[1]).build());
+            String hash = account.substring(0, 1).repeat(40);
+            parties.addAll(List.of(connect(0, hash), connect(1, hash)));
+            logins = List.of(new Login(account, revocations.issue(account, "phone")));
+            activate(2, hash);
+        }
+        switch (revocation) {
+            case "deletion" ->
+                tables.commit(Change.of().delete("users", ALICE.toString()).build());
+            default ->
+                revocations
+                        .revoke(ALICE.toString(), revocation.equals("all") ? null : List.of("phone"))
+                        .toCompletableFuture()
+                        .get(1, TimeUnit.MINUTES);
+        }
+        if (sending) {
+            parties.get(2).getOutputStream().write(1);
+        } else {
+            long revoked = members.nanos();
+            members.await(
+                    "the idle transfer has ended",
+                    Duration.ofMillis(100),
+                    () -> proxies.get(1).connections() == 1);
+            assertTrue(members.nanos() - revoked < ProxyConnection.IDLE_TIMEOUT.toNanos());
+        }
+        assertThrows(
+                SocketException.class, () -> parties.get(3).getInputStream().read());
+
+        parties.get(0).getOutputStream().write(7);
+        assertEquals(7, parties.get(1).getInputStream().read());
     }
 }

@@ -4,17 +4,24 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.FileTransferEndpoints;
+import org.trestle.xmpp.feature.FileTransferEndpoints.Login;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.SubdomainService;
 import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.DeviceNames;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.xml.Element;
@@ -49,7 +56,7 @@ public final class BytestreamsFeature implements Feature {
                     } else if (request.iq().type() == Iq.Type.GET) {
                         answerAddress(request, proxy.address(context.services().isOutside(sender)));
                     } else {
-                        activate(proxy, request, account);
+                        activate(proxy, request, account, context.services());
                     }
                 });
     }
@@ -65,7 +72,8 @@ public final class BytestreamsFeature implements Feature {
                 .build());
     }
 
-    private static void activate(FileTransferEndpoints.Bytestreams proxy, IqRequest request, BareJid account) {
+    private static void activate(
+            FileTransferEndpoints.Bytestreams proxy, IqRequest request, BareJid account, FeatureServices services) {
         String sid = request.element().attribute("sid");
         Element activate = request.element().child("activate", NAMESPACE);
         Jid target = activate == null ? null : Jid.parse(activate.text().strip());
@@ -74,13 +82,31 @@ public final class BytestreamsFeature implements Feature {
                     StanzaError.Condition.BAD_REQUEST, "an activation needs a stream ID and the JID of the target"));
             return;
         }
-        proxy.activate(sha1(sid + request.iq().from() + target), account).whenComplete((done, failure) -> {
-            if (failure == null) {
-                request.answer();
-            } else {
-                request.refuse(SubdomainService.errorOf(failure));
-            }
-        });
+        LoginCredential credential = services.credentialOf(request);
+        if (credential == null) {
+            request.refuse(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
+            return;
+        }
+        List<Login> logins = new ArrayList<>(List.of(new Login(account.toString(), credential)));
+        // The target's session may be on another node. A credential that is issued now for its device ends with the
+        // same
+        // revocations as the session's own.
+        Binding binding = target instanceof FullJid full
+                ? services.cluster().directory().binding(full.bareJid().toString(), full.resource())
+                : null;
+        if (binding != null && services.accounts().exists(binding.account())) {
+            logins.add(new Login(
+                    binding.account(),
+                    services.accounts().revocations().issue(binding.account(), DeviceNames.of(binding))));
+        }
+        proxy.activate(sha1(sid + request.iq().from() + target), account, logins)
+                .whenComplete((done, failure) -> {
+                    if (failure == null) {
+                        request.answer();
+                    } else {
+                        request.refuse(SubdomainService.errorOf(failure));
+                    }
+                });
     }
 
     /** Computes the address that both parties present to the proxy (XEP-0065 5.3.2). */
