@@ -30,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.AnonymousUsernames;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.cluster.budget.Principal;
@@ -40,6 +41,8 @@ import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
 import org.trestle.xmpp.feature.DeclaredHandler;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.FeatureDispatcher;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.DeviceNames;
 import org.trestle.xmpp.xml.Element;
@@ -72,6 +75,11 @@ final class StanzaAccessMatrixTest {
     void connect() throws Exception {
         network = new FederatedNetwork(Capabilities.declarations());
         site = network.site(DOMAIN, 1);
+        await(site.cluster
+                .node(0)
+                .tables
+                .commit(JitsiInstallations.put(Change.of(), JitsiInstallation.of(DOMAIN, false))
+                        .build()));
         accounts = site.cluster.node(0).accounts;
         handlers = site.cluster.node(0).core.features().declaredHandlers();
         for (String name : List.of("alice", "user", "friend", "stranger")) {
@@ -114,6 +122,13 @@ final class StanzaAccessMatrixTest {
     @TestFactory
     Stream<DynamicTest> everyHandlerAppliesItsRuleToEveryClassOfPrincipal() {
         assertTrue(handlers.size() > 50, "the features have registered their handlers");
+        for (DeclaredHandler handler : handlers) {
+            if (handler instanceof DeclaredHandler.Service service) {
+                assertTrue(
+                        site.servers.get(0).core().features().isServiceDomain(domainOf(service)),
+                        service + " can be reached");
+            }
+        }
         return handlers.stream()
                 .flatMap(handler -> Stream.of(PrincipalClass.values())
                         .filter(type -> canAddress(handler, type))
@@ -140,10 +155,7 @@ final class StanzaAccessMatrixTest {
                 .until("<iq[^>]* id='p'[^>]*>")
                 .group();
         assertTrue(pong.contains("type='result'"), "another account on the same network is served: " + pong);
-        // The services of Jitsi Meet have no address, because this cluster has not enabled them.
         return handlers.stream()
-                .filter(handler -> !(handler instanceof DeclaredHandler.Service service)
-                        || features.isServiceDomain(service.name() + "." + DOMAIN))
                 .flatMap(handler -> Stream.of(PrincipalClass.values())
                         .filter(type -> canAddress(handler, type)
                                 && handler.policy().access().admits(type))
@@ -236,7 +248,12 @@ final class StanzaAccessMatrixTest {
                 case STRANGER -> "stranger@" + DOMAIN;
             };
         }
-        return handler instanceof DeclaredHandler.Service service ? service.name() + "." + DOMAIN : DOMAIN;
+        return handler instanceof DeclaredHandler.Service service ? domainOf(service) : DOMAIN;
+    }
+
+    /** One handler serves all of Jitsi Meet's services except the focus, so the test addresses one of them. */
+    private static String domainOf(DeclaredHandler.Service service) {
+        return (service.name().equals("jitsi") ? "metadata" : service.name()) + "." + DOMAIN;
     }
 
     private String request(DeclaredHandler handler, Sender sender) {
