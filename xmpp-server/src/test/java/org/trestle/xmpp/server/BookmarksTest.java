@@ -42,6 +42,18 @@ final class BookmarksTest extends PubSubFixture {
     }
 
     @Test
+    void keepsTheElementsThatAClientAddsToALegacyBookmark() throws Exception {
+        for (String own :
+                new String[] {"<minimize xmlns='urn:test'>1</minimize>", "<minimize xmlns='urn:test'>0</minimize>", ""
+                }) {
+            String stored = query(
+                    storage("<conference autojoin='true' jid='a@muc.test'><nick>n</nick>" + own + "</conference>"));
+            alice.set(stored);
+            assertEquals(stored, alice.get(ALICE, query(storage(""))));
+        }
+    }
+
+    @Test
     void convertsBetweenNativeAndLegacyBookmarks() throws Exception {
         alice.online(NATIVE);
         PubSubClient old = client(1, "alice", "old").online(LEGACY);

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.pubsub.model.PubSubErrors;
 import org.trestle.xmpp.feature.pubsub.model.PubSubEvent;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
@@ -28,6 +29,8 @@ public final class LegacyBookmarks {
     private static final String LEGACY = PubSubNamespaces.LEGACY_BOOKMARKS;
     private static final String NATIVE = PubSubNamespaces.BOOKMARKS;
     private static final String OTHER_CHILDREN_KEY = "legacy-bookmarks";
+    /** The extension of a native bookmark that holds the elements which a client has added to the legacy form. */
+    private static final String OWN_ELEMENTS = "urn:trestle:bookmarks:0";
 
     private LegacyBookmarks() {}
 
@@ -37,8 +40,9 @@ public final class LegacyBookmarks {
         for (PublishedItem item : nativeItems(NodeRepository.personal(transaction))) {
             Element conference = item.payload();
             if (conference != null && conference.is("conference", NATIVE)) {
-                storage.child(
-                        convert(conference, LEGACY).attribute("jid", item.id()).build());
+                Element.Builder legacy = convert(conference, LEGACY).attribute("jid", item.id());
+                ownElements(conference).forEach(legacy::child);
+                storage.child(legacy.build());
             }
         }
         otherChildren(transaction).forEach(storage::child);
@@ -114,9 +118,14 @@ public final class LegacyBookmarks {
             String id = existing.containsKey(address) ? address : room.bare().toString();
             Element before = existing.get(id);
             Element.Builder after = convert(child, NATIVE);
+            List<Element> own = child.children().stream()
+                    .filter(each -> !each.is("nick", LEGACY) && !each.is("password", LEGACY))
+                    .toList();
             if (listed.add(id)
-                    && (before == null || !convert(before, NATIVE).build().equals(after.build()))) {
-                after.child(before == null ? null : before.child("extensions", NATIVE));
+                    && (before == null
+                            || !convert(before, NATIVE).build().equals(after.build())
+                            || !ownElements(before).equals(own))) {
+                after.child(extensions(before, own));
                 changed.add(new PublishedItem(id, transaction.account(), transaction.nowMillis(), after.build()));
             }
         }
@@ -135,6 +144,30 @@ public final class LegacyBookmarks {
         } else if (replace) {
             transaction.delete(OTHER_CHILDREN_KEY);
         }
+    }
+
+    private static List<Element> ownElements(Element nativeBookmark) {
+        Element extensions = nativeBookmark.child("extensions", NATIVE);
+        Element own = extensions == null ? null : extensions.child("legacy", OWN_ELEMENTS);
+        return own == null ? List.of() : own.children();
+    }
+
+    /** Returns the extensions of a native bookmark with the legacy client's elements replaced, or null if there are none. */
+    private static @Nullable Element extensions(@Nullable Element nativeBookmark, List<Element> own) {
+        Element before = nativeBookmark == null ? null : nativeBookmark.child("extensions", NATIVE);
+        Element.Builder extensions = Element.of("extensions", NATIVE);
+        if (before != null) {
+            before.children().stream()
+                    .filter(each -> !each.is("legacy", OWN_ELEMENTS))
+                    .forEach(extensions::child);
+        }
+        if (!own.isEmpty()) {
+            Element.Builder legacy = Element.of("legacy", OWN_ELEMENTS);
+            own.forEach(legacy::child);
+            extensions.child(legacy.build());
+        }
+        Element after = extensions.build();
+        return after.children().isEmpty() ? null : after;
     }
 
     /**
