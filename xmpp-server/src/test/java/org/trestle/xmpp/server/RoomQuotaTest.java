@@ -23,6 +23,7 @@ import org.trestle.xmpp.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.ClusterWideSetting;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -308,16 +309,18 @@ final class RoomQuotaTest extends RoomBudgetFixture {
     }
 
     @Test
-    void requestsThatAwaitACommitAreLimited() throws Exception {
+    void messagesThatAwaitACommitAreLimited() throws Exception {
         Peer visitor = anonymous();
         Peer bystander = anonymous();
         presence(visitor, room("r"), 0);
         presence(bystander, room("other"), 0);
-        Presence large = Presence.of(
-                Presence.Type.AVAILABLE,
+        assertDone(groupchat(visitor, room("r"), "body", 10)); // Unlocks the room.
+        cluster.settle();
+        Message large = Message.of(
+                Message.Type.GROUPCHAT,
                 null,
-                Jid.of(room("r") + "/" + Conference.nick(visitor)),
-                Element.of("status", "jabber:client").text("s".repeat(60_000)).build());
+                room("r"),
+                Element.of("x", "urn:test").text("s".repeat(60_000)).build());
         long limit = LimitedResource.ROOM_REQUESTS.heapBytes();
         EventLoop loop = visitor.endpoint().loop();
         CompletableFuture<Double> peak = new CompletableFuture<>();
@@ -336,5 +339,25 @@ final class RoomQuotaTest extends RoomBudgetFixture {
         assertTrue(await(peak) > 0 && await(peak) <= limit / 2.0);
         assertTrue(refusals(LimitedResource.ROOM_REQUESTS) > 0);
         assertDone(groupchat(bystander, room("other"), "body", 10));
+    }
+
+    @Test
+    void aSenderIsNotReadWhileItsChangesWaitForEachOther() throws Exception {
+        Peer visitor = anonymous();
+        presence(visitor, room("r"), 0);
+        Presence large = Presence.of(
+                Presence.Type.AVAILABLE,
+                null,
+                Jid.of(room("r") + "/" + Conference.nick(visitor)),
+                Element.of("status", "jabber:client").text("s".repeat(60_000)).build());
+
+        visitor.loop.execute(() -> {
+            for (int i = 0; i < 10; i++) {
+                visitor.send(large);
+            }
+        });
+
+        assertFalse(visitor.reading());
+        assertTrue(visitor.reading());
     }
 }
