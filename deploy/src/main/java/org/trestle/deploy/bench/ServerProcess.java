@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Starts a server process, waits until it is ready, and stops it together with its children. */
 public final class ServerProcess {
-    private static final int START_SECONDS = 60;
+    private static final int START_SECONDS = 180;
     private static final int END_SECONDS = 15;
 
     private @Nullable Process process;
@@ -30,7 +30,7 @@ public final class ServerProcess {
                 .start();
     }
 
-    /** Waits until the address accepts connections. Throws if the process exits or a minute passes. */
+    /** Waits until the address accepts connections. Throws if the process exits or three minutes pass. */
     public void awaitPort(InetSocketAddress address) throws IOException {
         long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
         while (true) {
@@ -45,7 +45,7 @@ public final class ServerProcess {
         }
     }
 
-    /** Waits until the file exists. Throws if the process exits or a minute passes. */
+    /** Waits until the file exists. Throws if the process exits or three minutes pass. */
     public void awaitFile(Path file) throws IOException {
         long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
         while (!Files.exists(file)) {
