@@ -105,7 +105,8 @@ final class FeatureAbuses {
 
     /** Starts downloads and SOCKS5 handshakes from one address, and reads nothing. */
     static void stallTransfers(HostileVisitor visitor) {
-        String requests = ("GET " + visitor.downloadPath() + " HTTP/1.1\r\nHost: localhost\r\n\r\n").repeat(20);
+        String requests = ("GET " + visitor.downloadPath() + " HTTP/1.1\r\nHost: localhost\r\nRange: bytes=0-\r\n\r\n")
+                .repeat(20);
         visitor.useOneAddress();
         visitor.repeat(60, index -> visitor.connectToWebPort().write(requests));
         visitor.repeat(60, index -> visitor.connectToWebPort().write(new byte[] {5, 1, 0}));

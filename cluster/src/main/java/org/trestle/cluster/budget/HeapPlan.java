@@ -49,11 +49,11 @@ public record HeapPlan(long heapBytes) {
             Map.entry(LimitedResource.PUBSUB_REQUESTS, new Size(4, 3)),
             Map.entry(LimitedResource.ROOM_ARCHIVE_QUERIES, new Size(1, 1)),
             Map.entry(LimitedResource.STORE_READS, new Size(6, 3)),
-            Map.entry(LimitedResource.FEDERATION_QUEUES, new Size(7, 5)),
+            Map.entry(LimitedResource.FEDERATION_QUEUES, new Size(10, 5)),
             Map.entry(LimitedResource.INPUT_BUFFERS, new Size(6, 5)),
             Map.entry(LimitedResource.PENDING_CONNECTIONS, new Size(4, 3)),
             Map.entry(LimitedResource.FILE_TRANSFERS, new Size(10, 7)),
-            Map.entry(LimitedResource.SOCKS_CONNECTIONS, new Size(6, 5)));
+            Map.entry(LimitedResource.SOCKS_CONNECTIONS, new Size(3, 5)));
 
     /** Returns the heap that a budget may hold, or 0 if it has no heap of its own. */
     public long bytes(LimitedResource resource) {
