@@ -92,9 +92,7 @@ public interface NodeBus {
      * has sent so far. If a frame comes back as undeliverable and is resent, the task waits for the acknowledgement of
      * the resent frame.
      */
-    default void onAcknowledged(Runnable task) {
-        task.run();
-    }
+    void onAcknowledged(Runnable task);
 
     /**
      * Asks the other nodes to acknowledge the calling event loop's frames now, instead of with their next periodic
@@ -106,15 +104,13 @@ public interface NodeBus {
      * Passes the frames that the calling event loop sent to lost nodes to the {@link #onReturned} handler immediately,
      * so that the loop's next frames cannot overtake them. Without this call, they are returned shortly afterwards.
      */
-    default void returnFramesNow() {}
+    void returnFramesNow();
 
     /**
      * Returns whether frames may still be on their way to the {@link #onReturned} handler. This is true from the loss
      * of a node until every event loop has checked for unacknowledged frames that it sent to that node.
      */
-    default boolean hasPendingReturns() {
-        return false;
-    }
+    boolean hasPendingReturns();
 
     /** Flushes the calling event loop's frames to {@code node} now instead of at the end of the loop iteration. */
     default void flush(NodeId node) {}
@@ -138,12 +134,10 @@ public interface NodeBus {
      * Before the receiver is called, the frames that this node sent to the lost node have been passed to the
      * {@link #onReturned} handler.
      */
-    default void receiveLate(BiConsumer<NodeId, ByteBuf> receiver) {}
+    void receiveLate(BiConsumer<NodeId, ByteBuf> receiver);
 
     /** Runs {@code task} when no more frames can arrive from a lost node, or after one second. */
-    default void whenDrained(NodeId node, Runnable task) {
-        task.run();
-    }
+    void whenDrained(NodeId node, Runnable task);
 
     /**
      * Sets the handler of frames that are returned to this node because their delivery could not be confirmed. It

@@ -36,9 +36,7 @@ public interface Tables {
      * A change that was delayed by a partition therefore cannot overwrite the changes of the node that took over. Below
      * feature level 5 this is the same as {@link #commit}.
      */
-    default CompletionStage<Outcome> commitInEpoch(NodeId node, Change change) {
-        return commit(change);
-    }
+    CompletionStage<Outcome> commitInEpoch(NodeId node, Change change);
 
     /**
      * Runs {@code committing} and combines the changes that this task commits into as few log entries as possible. An

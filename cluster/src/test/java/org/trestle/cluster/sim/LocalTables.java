@@ -1,5 +1,6 @@
 package org.trestle.cluster.sim;
 
+import org.trestle.cluster.api.NodeId;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
@@ -43,6 +44,12 @@ public final class LocalTables implements Tables {
     /** Makes every write fail with this message, as without a quorum. Null restores normal operation. */
     public void refuse(@Nullable String message) {
         node.refuse(message);
+    }
+
+    /** A single node without failure detection never starts another epoch. */
+    @Override
+    public CompletionStage<Outcome> commitInEpoch(NodeId node, Change change) {
+        return commit(change);
     }
 
     @Override

@@ -4,10 +4,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
@@ -33,9 +34,6 @@ abstract class TestNodeBus implements NodeBus {
     private final AtomicLong inFlightBytes = new AtomicLong();
 
     private final List<Runnable> jam = new ArrayList<>();
-
-    /** For each sending thread and destination, the arrival of the last frame. */
-    private final ThreadLocal<Map<NodeId, CompletableFuture<Void>>> arrivals = ThreadLocal.withInitial(HashMap::new);
 
     private boolean jammed;
 
@@ -68,6 +66,18 @@ abstract class TestNodeBus implements NodeBus {
     volatile boolean congested;
 
     private final AtomicLong frames;
+
+    /** The numbers of the frames that this node has sent and that have neither arrived nor been returned. */
+    private final NavigableSet<Long> inFlight = new TreeSet<>();
+
+    /** The tasks that wait for the frames up to a number. Guarded by {@link #inFlight}, like {@link #lastNumber}. */
+    private final List<Barrier> barriers = new ArrayList<>();
+
+    private final Map<ReturnedFrame, Long> numbersOfUndelivered = new IdentityHashMap<>();
+
+    private long lastNumber;
+
+    private record Barrier(long number, EventExecutor loop, Runnable task) {}
 
     /** @param frames counts the frames that the whole cluster has sent */
     TestNodeBus(NodeId id, List<EventLoop> lanes, AtomicLong frames) {
@@ -148,8 +158,15 @@ abstract class TestNodeBus implements NodeBus {
     private void returnFrames(NodeId lost) {
         for (ReturnedFrame back : unacknowledged) {
             if (back.node().equals(lost) && unacknowledged.remove(back)) {
+                Long number;
+                synchronized (inFlight) {
+                    number = numbersOfUndelivered.remove(back);
+                }
                 returnHandler.accept(back);
                 back.frame().release();
+                if (number != null) {
+                    settle(number, true);
+                }
             }
         }
     }
@@ -171,29 +188,67 @@ abstract class TestNodeBus implements NodeBus {
         if (dead || !other(node).dead) {
             return send(node, frame);
         }
-        unacknowledged.add(returned(node, frame));
+        return keepUndelivered(node, frame);
+    }
+
+    /** Keeps a frame that will never arrive. It holds up the barriers until it is returned. */
+    private SendResult keepUndelivered(NodeId node, ByteBuf frame) {
+        ReturnedFrame back = returned(node, frame);
+        synchronized (inFlight) {
+            numbersOfUndelivered.put(back, nextNumber());
+        }
+        unacknowledged.add(back);
         return SendResult.SENT;
+    }
+
+    private long nextNumber() {
+        synchronized (inFlight) {
+            inFlight.add(++lastNumber);
+            return lastNumber;
+        }
+    }
+
+    /** Completes the barriers that waited for a frame. After a return, they also wait for the frames that replace it. */
+    private void settle(long number, boolean wasReturned) {
+        List<Barrier> passed = new ArrayList<>();
+        synchronized (inFlight) {
+            inFlight.remove(number);
+            if (wasReturned) {
+                barriers.replaceAll(each -> new Barrier(lastNumber, each.loop, each.task));
+            }
+            barriers.removeIf(each -> inFlight.floor(each.number) == null && passed.add(each));
+        }
+        passed.forEach(each -> execute(each.loop, each.task));
+    }
+
+    private static void execute(EventExecutor loop, Runnable task) {
+        if (!loop.isShuttingDown()) {
+            loop.execute(task);
+        }
     }
 
     @Override
     public SendResult sendUrgently(NodeId node, ByteBuf frame, Runnable acknowledged) {
-        SendResult result = sendOrQueue(node, frame);
-        if (!standbyAcksBlocked && !loop().isShuttingDown()) {
-            loop().execute(acknowledged);
+        if (!dead && other(node).dead) {
+            return keepUndelivered(node, frame);
         }
-        return result;
+        EventExecutor loop = loop();
+        return send(node, frame, standbyAcksBlocked ? () -> {} : () -> execute(loop, acknowledged));
     }
 
     @Override
     public SendResult send(NodeId node, ByteBuf frame) {
+        return send(node, frame, () -> {});
+    }
+
+    private SendResult send(NodeId node, ByteBuf frame, Runnable onArrival) {
         TestNodeBus target = other(node);
         if (dropsFrames.test(frame)) {
             frame.release();
             return SendResult.SENT;
         }
         if (target.cutOff) {
-            unacknowledged.add(returned(node, frame));
-            return SendResult.SENT;
+            return keepUndelivered(node, frame);
         }
         if (dead || target.dead) {
             frame.release();
@@ -203,17 +258,17 @@ abstract class TestNodeBus implements NodeBus {
             unacknowledged.add(returned(node, frame.copy()));
         }
         frames.incrementAndGet();
+        long number = nextNumber();
         int size = frame.readableBytes();
         long waiting = inFlightBytes.addAndGet(size);
         EventLoop lane = target.lanes.get(Math.floorMod(Thread.currentThread().hashCode(), 2));
-        CompletableFuture<Void> arrived = new CompletableFuture<>();
-        arrivals.get().put(node, arrived);
         target.arriving(() -> lane.execute(() -> {
             if (!target.dead) {
                 target.receiver.accept(id, frame);
+                onArrival.run();
             }
             frame.release();
-            arrived.complete(null);
+            settle(number, false);
             if (inFlightBytes.addAndGet(-size) < CONGESTED_BYTES && !congested) {
                 wakeWaiting();
             }
@@ -234,14 +289,24 @@ abstract class TestNodeBus implements NodeBus {
         if (barriersBlocked) {
             return;
         }
-        CompletableFuture<Void> all =
-                CompletableFuture.allOf(arrivals.get().values().toArray(CompletableFuture<?>[]::new));
-        if (all.isDone()) {
-            task.run();
-        } else {
-            all.thenRunAsync(task, loop());
+        synchronized (inFlight) {
+            if (!inFlight.isEmpty()) {
+                barriers.add(new Barrier(lastNumber, loop(), task));
+                return;
+            }
         }
+        task.run();
     }
+
+    /** Only {@link #returnsOnRequest} leaves frames for lost nodes waiting, and they then wait for an explicit request. */
+    @Override
+    public boolean hasPendingReturns() {
+        return false;
+    }
+
+    /** This bus has no epochs, so the regular receiver also gets the frames of a lost node. */
+    @Override
+    public void receiveLate(BiConsumer<NodeId, ByteBuf> late) {}
 
     @Override
     public void whenDrained(NodeId node, Runnable task) {
