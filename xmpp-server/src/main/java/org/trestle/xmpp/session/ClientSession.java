@@ -355,7 +355,7 @@ public final class ClientSession extends Endpoint {
 
     @Override
     public boolean willResend() {
-        return isResumable() && isSuperseded() && !manager.inbound().hasAcknowledgedEarly();
+        return isResumable() && isSuperseded();
     }
 
     @Override

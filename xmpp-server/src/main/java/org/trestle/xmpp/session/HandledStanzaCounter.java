@@ -17,13 +17,6 @@ public interface HandledStanzaCounter {
     void deferAckUntil(CompletionStage<?> written);
 
     /**
-     * Returns whether the server has acknowledged stanzas whose Raft commit is still pending. This happens when the
-     * client resumes on this node, because the handled count then includes all received stanzas. The client will not
-     * resend those stanzas. Thread-safe.
-     */
-    boolean hasAcknowledgedEarly();
-
-    /**
      * Returns whether the session has recently migrated here, so that its client may resend stanzas that the previous node has
      * already handled.
      */

@@ -3,7 +3,9 @@ package org.trestle.xmpp.sm;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.time.Timers;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
 import org.trestle.xmpp.endpoint.PendingCommits;
@@ -87,12 +89,6 @@ public final class InboundAckTracker implements HandledStanzaCounter {
     private boolean barrierInProgress;
 
     /**
-     * Whether the server has acknowledged stanzas whose Raft commit is still pending. This happens when the client
-     * resumes on this node, because the handled count then includes all received stanzas.
-     */
-    private volatile boolean acknowledgedEarly;
-
-    /**
      * The sequence number of the client's last room message that was committed to the Raft log before the session moved
      * to this node, or 0 if there is none.
      */
@@ -166,6 +162,19 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         advanceSafeCount();
     }
 
+    /**
+     * Completes with true when {@link #isSettled} holds, or with false if that takes too long.
+     */
+    CompletionStage<Boolean> awaitSettled(Timers timers) {
+        CompletableFuture<Boolean> settled = new CompletableFuture<>();
+        Timers.Timer timeout = timers.after(PARTIAL_ACK_DELAY, () -> settled.complete(false));
+        whenSafe(count -> {
+            timeout.cancel();
+            settled.complete(isSettled());
+        });
+        return settled;
+    }
+
     private void answer() {
         for (Request first = requests.peek(); first != null && safe - first.count >= 0; first = requests.peek()) {
             requests.remove();
@@ -225,21 +234,6 @@ public final class InboundAckTracker implements HandledStanzaCounter {
     }
 
     /**
-     * Returns the handled count for a client that resumes on this node. The count includes every stanza received, even
-     * those that would not yet survive a failure of this node. With a lower count, the client would resend those
-     * stanzas, and they would be counted twice.
-     */
-    int acknowledgeAllOnResume() {
-        requests.clear();
-        if (pendingCommits.settled(received) != received) {
-            acknowledgedEarly = true;
-            pendingCommits.whenSettled(() -> acknowledgedEarly = host.isSuperseded());
-        }
-        raiseCounts(received - uncounted, received - uncounted);
-        return safe;
-    }
-
-    /**
      * Restores the counts of a migrated session.
      *
      * @param before the number of stanzas that were received before stream management was enabled
@@ -256,10 +250,7 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         safe = count;
     }
 
-    @Override
-    public boolean hasAcknowledgedEarly() {
-        return acknowledgedEarly;
-    }
+    
 
     /**
      * Restarts the period in which resent stanzas are expected. Called when the client resumes a session that this node

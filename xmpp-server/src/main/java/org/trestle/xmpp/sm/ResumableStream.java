@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.time.Timers;
@@ -375,11 +377,41 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     }
 
     /**
-     * Resumes the session on another stream (XEP-0198 5).
+     * Resumes the session on another stream (XEP-0198 5). The count in {@code <resumed/>} must include every stanza that
+     * this node has received, or the client would send those again. It also acknowledges them, so the resumption waits
+     * until they would survive a failure of this node.
      *
      * @param acknowledged the number of stanzas that the client has received
      */
-    ResumeResult resume(XmppStream other, int acknowledged) {
+    CompletionStage<ResumeResult> resume(XmppStream other, int acknowledged) {
+        ResumeResult refusal = acceptResumption(acknowledged);
+        if (refusal != null) {
+            return CompletableFuture.completedFuture(refusal);
+        }
+        boolean wasAttached = !session.isDetached();
+        XmppStream previous = session.stream();
+        if (wasAttached && inbound.isSettled()) {
+            session.onDisconnected();
+        } else if (wasAttached) {
+            detach();
+        }
+        if (wasAttached) {
+            previous.abandon(
+                    StreamError.of(StreamError.Condition.CONFLICT, "this session was resumed on another stream"));
+        }
+        if (inbound.isSettled()) {
+            return CompletableFuture.completedFuture(attach(other));
+        }
+        return inbound.awaitSettled(context.timers())
+                .thenComposeAsync(
+                        isSettled -> isSettled
+                                ? resume(other, acknowledged)
+                                : CompletableFuture.completedFuture(new ResumeResult.NotNow()),
+                        session::runLater);
+    }
+
+    /** Applies the count of a resuming client. Returns the answer if the session cannot be resumed, or else null. */
+    private @Nullable ResumeResult acceptResumption(int acknowledged) {
         if (session.isSuperseded()) {
             return new ResumeResult.NotNow();
         }
@@ -390,15 +422,10 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             return new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, handled());
         }
         StreamError error = acknowledged(acknowledged);
-        if (error != null) {
-            return new ResumeResult.Broken(error);
-        }
-        if (!session.isDetached()) {
-            session.onDisconnected();
-            session.stream()
-                    .abandon(StreamError.of(
-                            StreamError.Condition.CONFLICT, "this session was resumed on another stream"));
-        }
+        return error == null ? null : new ResumeResult.Broken(error);
+    }
+
+    private ResumeResult attach(XmppStream other) {
         session.lifecycle().attach();
         ackRequested = false;
         cancelExpiry();
@@ -408,14 +435,14 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         resend();
         session.setCsiQueue(null);
         context.meters().resumed();
-        int handled = inbound.acknowledgeAllOnResume();
+        
         ConferenceUrlParameters query = resumedQuery(session.query(), other.query());
         if (!query.equals(session.query())) {
             session.query(query);
             session.replicateState();
         }
         session.renewCredential();
-        return new ResumeResult.Resumed(session, handled);
+        return new ResumeResult.Resumed(session, handled());
     }
 
     /**

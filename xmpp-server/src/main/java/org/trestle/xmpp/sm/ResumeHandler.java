@@ -55,7 +55,7 @@ public final class ResumeHandler implements SessionResumer {
                 : null;
         if (local != null && !local.isSuperseded()) {
             return stream.moveTo(local.loop())
-                    .thenApply(moved -> ResumableStream.of(local).resume(stream, handled));
+                    .thenCompose(moved -> ResumableStream.of(local).resume(stream, handled));
         }
         Binding binding = ResumptionIds.find(cluster.directory(), account, resumptionId);
         if (binding != null

@@ -1,9 +1,9 @@
 package org.trestle.xmpp.sm;
 
+import org.trestle.cluster.sim.SimTimers;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -178,19 +178,23 @@ final class InboundAckTrackerTest {
     }
 
     @Test
-    void aLocalResumptionAcknowledgesEverythingAndTheCountNeverDecreases() {
+    void aLocalResumptionWaitsUntilEverythingIsSafe() {
+        SimTimers timers = new SimTimers();
         CompletableFuture<Void> commit = new CompletableFuture<>();
         receive(1);
         tracker.deferAckUntil(commit);
         receive(1);
-        assertEquals(2, tracker.acknowledgeAllOnResume());
-        assertTrue(tracker.hasAcknowledgedEarly());
+        CompletableFuture<Boolean> first = tracker.awaitSettled(timers).toCompletableFuture();
+        completeAllBarriers();
+        assertFalse(first.isDone());
+        timers.advance(Duration.ofSeconds(3));
+        assertFalse(first.getNow(true));
 
+        CompletableFuture<Boolean> second = tracker.awaitSettled(timers).toCompletableFuture();
         commit.complete(null);
         completeAllBarriers();
-        assertFalse(tracker.hasAcknowledgedEarly());
+        assertTrue(second.getNow(false));
         assertEquals(2, tracker.delivered());
-        assertTrue(tracker.isSettled());
     }
 
     @Test
