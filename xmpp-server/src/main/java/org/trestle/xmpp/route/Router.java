@@ -1,5 +1,6 @@
 package org.trestle.xmpp.route;
 
+import org.trestle.xmpp.endpoint.ForwardedSource;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -231,15 +232,28 @@ public final class Router implements StanzaRouter {
         RouteHooks.Refusal refusal = restrictions.check(originator, stanza);
         if (refusal == null) {
             // The originator pays for the link to another server that the stanza may open.
-            boolean opensLink =
-                    source == null && !isLocalDomain(Envelope.recipient(stanza).domain());
-            route(
-                    stanza,
-                    opensLink ? new OriginatorSource(dependencies.priorities().principal(originator)) : source);
+            boolean opensLink = (source == null || source instanceof ForwardedSource)
+                    && !isLocalDomain(Envelope.recipient(stanza).domain());
+            if (opensLink) {
+                route(stanza, new OriginatorSource(dependencies.priorities().principal(originator)));
+            } else if (source instanceof ForwardedSource forwarded) {
+                forward(new Envelope(stanza, null, 0, forwarded.sequenceId(), forwarded.sequenceNumber()));
+            } else {
+                route(stanza, source);
+            }
             return null;
         }
         meters.dropped(StanzaDropReason.SCREENED);
         return refusal.error();
+    }
+
+    private void forward(Envelope envelope) {
+        RouteHooks.Refusal refusal = hooks.applyFilters(envelope.stanza(), null);
+        if (refusal == null) {
+            dispatch(envelope, null);
+        } else {
+            refused(envelope, refusal);
+        }
     }
 
     @Override

@@ -111,10 +111,10 @@ public final class ReturnedStanzaHandler {
      */
     private @Nullable Binding survivor(Jid to, Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {
         String endpoint = routed.endpoint();
-        // Resend a stanza with a sequence number even if the recipient's node has acknowledged it. That node may have
-        // lost its quorum at the same time as this node, although the directory does not show it yet. The session uses
-        // the sequence number to drop a duplicate.
-        boolean isInDoubt = returnedFrame.acknowledged() && routed.number() != 0;
+        // Resend a stanza with a sequence number even if the session has stayed where it was. This node may have been
+        // fenced alone, or the recipient's node may have lost its quorum too although the directory does not show it
+        // yet. The session uses the sequence number to drop a duplicate.
+        boolean isInDoubt = routed.number() != 0;
         Binding now = currentSession(to, endpoint);
         return now != null
                         && (now.waiting() || !now.node().equals(returnedFrame.node()) || isInDoubt)

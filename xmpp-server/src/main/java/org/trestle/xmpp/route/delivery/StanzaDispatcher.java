@@ -1,5 +1,6 @@
 package org.trestle.xmpp.route.delivery;
 
+import org.trestle.xmpp.jid.FullJid;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -110,9 +111,18 @@ public final class StanzaDispatcher {
     /** Delivers a stanza that another node has addressed to a specific endpoint. */
     public void deliverFromNode(@Nullable String endpoint, RecipientSelectionMode recipient, Envelope envelope) {
         Endpoint here = endpoint == null ? null : endpoints.get(endpoint);
-        if (here == null || !deliverLocally(here, recipient, envelope)) {
+        // A session that has moved away stays registered until its state has been captured. Stanzas that are routed by
+        // their address already follow it then, and this stanza must not overtake them as part of that state.
+        boolean hasMoved = here instanceof ClientSession session && isServedElsewhere(session);
+        if (here == null || hasMoved || !deliverLocally(here, recipient, envelope)) {
             handleMiss(endpoint == null ? "" : endpoint, here, recipient, envelope);
         }
+    }
+
+    private boolean isServedElsewhere(ClientSession session) {
+        FullJid jid = session.address();
+        Binding now = directory.binding(jid.bareJid().toString(), jid.resource());
+        return now != null && !now.waiting() && !isLocal(now.node()) && now.session().equals(session.id());
     }
 
     /** Delivers to a local endpoint on its event loop. Returns false if that loop has shut down. */

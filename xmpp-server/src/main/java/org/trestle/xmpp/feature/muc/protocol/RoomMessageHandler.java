@@ -1,5 +1,7 @@
 package org.trestle.xmpp.feature.muc.protocol;
 
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ForwardedSource;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -163,13 +165,13 @@ final class RoomMessageHandler {
     }
 
     /** Forwards a private message to an occupant, marked as coming through the room. */
-    void privateMessage(LiveRoom live, Message message, String session, String nick) throws RoomException {
+    void privateMessage(LiveRoom live, Message message, Endpoint from, String nick) throws RoomException {
         RoomException.when(
                 message.type() == Message.Type.GROUPCHAT,
                 Condition.BAD_REQUEST,
                 "a private message must not have the type groupchat");
         Room room = RoomPresenceHandler.room(live);
-        Occupant sender = sender(live, session);
+        Occupant sender = sender(live, from.id());
         RoomException.when(
                 !room.privacy().allowsPrivateMessages(sender.role()),
                 Condition.FORBIDDEN,
@@ -193,7 +195,7 @@ final class RoomMessageHandler {
                             message.id(),
                             message.lang(),
                             content),
-                    null));
+                    ForwardedSource.of(from)));
         }
     }
 

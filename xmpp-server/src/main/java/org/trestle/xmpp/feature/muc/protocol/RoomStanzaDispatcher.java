@@ -248,7 +248,7 @@ public final class RoomStanzaDispatcher {
                 leave(message, to, sender, new byte[0], List.of(307, 333));
             }
         } else if (to instanceof FullJid one) {
-            messageHandler.privateMessage(store.at(one.bareJid()), message, sender.id(), one.resource());
+            messageHandler.privateMessage(store.at(one.bareJid()), message, sender, one.resource());
         } else if (to instanceof BareJid room) {
             toRoom(store.rules(to.domain()).areMeetings() ? withId(message, sender) : message, room, sender);
         } else if (!store.rules(to.domain()).handleServiceMessage(message, sender)) {
