@@ -100,7 +100,7 @@ final class FederatedStanzaSender extends Endpoint {
 
     @Override
     public boolean willResend() {
-        return isResumable() && context().replication().mayHaveFailedOver();
+        return isResumable() && stanzas.isSuperseded();
     }
 
     @Override

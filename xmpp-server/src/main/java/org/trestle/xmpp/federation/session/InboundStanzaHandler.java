@@ -76,6 +76,7 @@ final class InboundStanzaHandler {
     private final Map<Jid, FederatedStanzaSender> serviceSenders = BoundedMap.lru(MAX_CACHED_SENDERS);
     private FederatedStanzaSender streamSender;
     private volatile String sequenceId = "";
+    private volatile boolean superseded;
     private int received;
     private long total;
 
@@ -168,10 +169,21 @@ final class InboundStanzaHandler {
         pendingCommits.add(received + 1, written, services::execute);
     }
 
+    /**
+     * Returns whether this node has been without a lease during this stream. It may then have dropped stanzas for the peer
+     * to resend, so the stream's count must not advance even when the node serves again. Thread-safe.
+     */
+    boolean isSuperseded() {
+        if (services.endpoints().replication().mayHaveFailedOver()) {
+            superseded = true;
+        }
+        return superseded;
+    }
+
     /** Runs {@code task} when the stanzas received so far would survive a failure of this node. */
     void whenSafe(Runnable task) {
         pendingCommits.whenSettled(() -> services.endpoints().replication().whenSafe(streamSender, () -> {
-            if (!services.endpoints().replication().mayHaveFailedOver()) {
+            if (!isSuperseded()) {
                 task.run();
             }
         }));

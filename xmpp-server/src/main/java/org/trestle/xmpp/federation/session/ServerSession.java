@@ -425,7 +425,7 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
         services.sessions().remove(this);
         if (inbound.isResumable()) {
             services.counts().detach(inbound.sequenceId(), this);
-            if (!services.endpoints().replication().mayHaveFailedOver()) {
+            if (!inbound.isSuperseded()) {
                 services.counts().record(inbound.sequenceId(), inbound.settled());
             }
         }
