@@ -56,6 +56,11 @@ public interface StandbyAssignment {
      */
     List<Standby> majority();
 
+    /** Returns the standby that a node has confirmed last, or null if it has none. */
+    default @Nullable NodeId standbyOf(NodeId node) {
+        return null;
+    }
+
     /** Records that the standby has a complete replica. Completes when that is committed. */
     CompletionStage<Void> confirmStandby(Standby standby);
 

@@ -146,6 +146,12 @@ public final class StandbySelector implements StandbyAssignment {
     }
 
     @Override
+    public @Nullable NodeId standbyOf(NodeId node) {
+        Standby confirmed = read(tables.get(ReplicatedStateMemoryBudget.TABLE, key(node)));
+        return confirmed == null ? null : confirmed.node();
+    }
+
+    @Override
     public CompletionStage<Void> confirmStandby(Standby known) {
         return commit(Change.of().put(ReplicatedStateMemoryBudget.TABLE, key(self.get()), row(known)));
     }

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.replication;
 
+import org.trestle.cluster.api.NodeId;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
@@ -164,6 +165,12 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
         if (acceptsSessions && after.node().equals(cluster.self())) {
             migration.movedHere(before, after, !hasServed);
         }
+    }
+
+    @Override
+    public void nodeLost(NodeId node) {
+        migration.nodeLost(node);
+        store.nodeLost(node);
     }
 
     @Override

@@ -59,7 +59,19 @@ final class ReplicaStore implements SessionReplicas {
     /** For each session, the node that sent its replica. */
     private final Map<String, NodeId> sources = new ConcurrentHashMap<>();
 
+    /** The sessions that have left the directory, but whose node has not deleted the replica yet, with that node. */
+    private final Map<String, NodeId> ended = new ConcurrentHashMap<>();
+
     private final MigratedSessionStateCache handovers;
+
+    /**
+     * The last move of a session away from the node that had sent its replica.
+     *
+     * @param committed the sequence number of the client's last room message in the log before the move
+     */
+    private record Departure(String moveId, long index, NodeId source, int committed) {}
+
+    private final Map<String, Departure> departures = new ConcurrentHashMap<>();
 
     /**
      * The payload of the last room stanza that was added to a replica. The replicas of a room's occupants share one
@@ -109,10 +121,12 @@ final class ReplicaStore implements SessionReplicas {
             if (kind == DELETE) {
                 frame.skipBytes(1);
                 replicas.remove(session);
+                ended.remove(session);
             } else if (kind == SNAPSHOT) {
                 frame.skipBytes(1);
                 replicas.put(session, SessionReplica.read(frame));
                 sources.put(session, from);
+                departures.remove(session);
                 endpoints.invalidateLookups();
             } else {
                 SessionReplica replica = replicas.get(session);
@@ -242,6 +256,12 @@ final class ReplicaStore implements SessionReplicas {
     void moved(Binding before, Binding after) {
         String session = before.session();
         if (!before.node().equals(cluster.self())) {
+            if (before.node().equals(sources.get(session))) {
+                departures.put(
+                        session,
+                        new Departure(
+                                moveId(session), directory.appliedIndex(), before.node(), router.lastCommitted(session)));
+            }
             return;
         }
         String moveId = moveId(session);
@@ -257,20 +277,40 @@ final class ReplicaStore implements SessionReplicas {
             SessionReplica replica = replicas.get(session);
             if (replica != null) {
                 synchronized (replica) {
-                    replica.stopFollowingLog(); // The new node now derives room stanzas from the log itself.
+                    replica.stopFollowingLog(directory.appliedIndex()); // The new node now derives room stanzas from the log itself.
                 }
             }
-            cluster.bus().whenDrained(source, () -> {
-                SessionReplica all = replicas.remove(session);
-                if (all != null) {
-                    completeHandover(moveId, all, committed);
-                } else {
-                    handoverFuture(moveId).completeExceptionally(unknownSession());
-                }
-            });
+            handOverWhenDrained(session, new Departure(moveId, directory.appliedIndex(), source, committed));
         } else {
             handoverFuture(moveId).completeExceptionally(unknownSession());
         }
+    }
+
+    /** Returns the replica of a session whose node was lost before it had handed the session over in this move. */
+    CompletionStage<byte[]> handOverReplica(String moveId) {
+        String session = moveId.split(MOVE_ID_SEPARATOR, -1)[0];
+        Departure departure = departures.get(session);
+        if (departure == null || !departure.moveId.equals(moveId) || !departures.remove(session, departure)) {
+            return CompletableFuture.failedFuture(unknownSession());
+        }
+        handOverWhenDrained(session, departure);
+        return handoverState(moveId);
+    }
+
+    private void handOverWhenDrained(String session, Departure move) {
+        cluster.bus().whenDrained(move.source, () -> {
+            // If the new node has replicated the session meanwhile, the replica is a newer one and must stay.
+            boolean isReplaced = !move.source.equals(sources.getOrDefault(session, move.source));
+            SessionReplica replica = isReplaced ? null : replicas.remove(session);
+            if (replica == null) {
+                handoverFuture(move.moveId).completeExceptionally(unknownSession());
+                return;
+            }
+            synchronized (replica) {
+                replica.stopFollowingLog(move.index);
+            }
+            completeHandover(move.moveId, replica, move.committed);
+        });
     }
 
     private void handOver(String moveId, ClientSession session, int committed) {
@@ -285,13 +325,35 @@ final class ReplicaStore implements SessionReplicas {
 
     /**
      * Drops the replica of an ended session. If the session was waiting for takeover by this node, also reroutes its
-     * unacknowledged stanzas.
+     * unacknowledged stanzas. If its node has yet to do that, the replica stays until that node deletes it or is lost.
      */
     void unbound(Binding binding) {
+        departures.remove(binding.session());
+        if (!binding.waiting()
+                && binding.node().equals(sources.get(binding.session()))
+                && replicas.containsKey(binding.session())
+                && cluster.self().equals(cluster.standbys().standbyOf(binding.node()))) {
+            ended.put(binding.session(), binding.node());
+            return;
+        }
         SessionReplica replica = replicas.remove(binding.session());
         if (replica != null && binding.waiting() && binding.node().equals(cluster.self())) {
             cluster.bus().loop().execute(() -> replica.rerouteUnacknowledged(router, binding.session()));
         }
+    }
+
+    /** Reroutes the unacknowledged stanzas of the sessions that have ended while their node was failing. */
+    void nodeLost(NodeId node) {
+        ended.forEach((session, host) -> {
+            if (host.equals(node) && ended.remove(session, host)) {
+                cluster.bus().whenDrained(node, () -> {
+                    SessionReplica replica = replicas.remove(session);
+                    if (replica != null) {
+                        cluster.bus().loop().execute(() -> replica.rerouteUnacknowledged(router, session));
+                    }
+                });
+            }
+        });
     }
 
     /** Starts the periodic removal of replicas whose sessions are no longer in the session directory. */
@@ -300,6 +362,8 @@ final class ReplicaStore implements SessionReplicas {
             if (!closed) {
                 replicas.removeIf((session, replica) -> binding(replica, session) == null);
                 sources.keySet().removeIf(session -> !replicas.containsKey(session) && endpoints.get(session) == null);
+                ended.keySet().removeIf(session -> !replicas.containsKey(session));
+                departures.keySet().removeIf(session -> !replicas.containsKey(session));
                 scheduleCleanup();
             }
         });

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.replication;
 
+import org.trestle.cluster.api.NodeId;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.Map;
@@ -58,6 +59,7 @@ final class SessionMigration implements RemoteResumption {
     private final Endpoints endpoints;
     private final SessionReplicator replicator;
     private final Timers timers;
+    private final HandoverFallback fallback;
     private final Map<String, IncomingSession> incoming = new ConcurrentHashMap<>();
 
     SessionMigration(Sessions sessions, Cluster cluster, Endpoints endpoints, SessionReplicator replicator) {
@@ -66,6 +68,11 @@ final class SessionMigration implements RemoteResumption {
         this.endpoints = endpoints;
         this.replicator = replicator;
         this.timers = sessions.context().timers();
+        this.fallback = new HandoverFallback(cluster, replicator.store(), timers);
+    }
+
+    void nodeLost(NodeId node) {
+        fallback.nodeLost(node);
     }
 
     @Override
@@ -263,7 +270,7 @@ final class SessionMigration implements RemoteResumption {
             boolean isRecovered = endpoints.get(after.session()) != null;
             sessions.register(now.session);
             sessions.sessionContext().failover().releaseBuffered(after);
-            replicator.fetch(before.node(), after.session()).whenComplete((replica, failed) -> {
+            fallback.guard(before, replicator.fetch(before.node(), after.session())).whenComplete((replica, failed) -> {
                 if (failed != null) {
                     now.replica.completeExceptionally(failed);
                 } else if (before.waiting() && !isRecovered) {

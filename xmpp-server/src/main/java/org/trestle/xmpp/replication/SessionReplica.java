@@ -254,11 +254,16 @@ final class SessionReplica {
     }
 
     /**
-     * Stops queuing the stanzas that result from Raft log entries. Called when the session has moved, because its new
-     * node then delivers such stanzas itself.
+     * Stops queuing the stanzas that result from Raft log entries, and removes those of the entries after the session's
+     * move. Its new node delivers these stanzas itself.
      */
-    void stopFollowingLog() {
+    void stopFollowingLog(long moveIndex) {
         followsLog = false;
+        while (!fromLog.isEmpty() && fromLog.getLast().logIndex > moveIndex) {
+            LogStanza later = fromLog.removeLast();
+            bytes -= later.stanza.footprint();
+            sharedBytes -= later.sharedBytes;
+        }
     }
 
     // The following methods encode and decode a full snapshot of the replica.

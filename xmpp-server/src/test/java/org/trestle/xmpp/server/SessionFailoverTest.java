@@ -1,12 +1,12 @@
 package org.trestle.xmpp.server;
 
+import org.trestle.cluster.api.Binding;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -349,16 +349,56 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
 
     /** XEP-0198 4: a client closes the stream if the server's handled count decreases. */
     @Test
-    void theHandledCountNeverDecreases() throws Exception {
+    void aResumptionOnTheSameNodeDoesNotAcknowledgeAnUnsafeStanza() throws Exception {
         String id = enabled(alice);
         cluster.node(0).barriersBlocked = true;
         alice.chat(bob.jid, "1");
         bob.expectMessage("1");
         alice.breakConnection();
-        Peer again = resumed(alice, 0, id, 0, 1);
-        CompletableFuture<Integer> answer = again.safe();
-        cluster.timers.advance(Duration.ofSeconds(5));
-        assertEquals(1, answer.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        Peer fresh = new Peer(cluster.loop(), (BareJid) alice.jid.bare());
+        CompletableFuture<ResumeResult> attempt = alice.resuming(cluster.node(0), fresh, id, 0);
+        cluster.settle();
+        assertFalse(attempt.isDone());
+        cluster.timers.advance(Duration.ofSeconds(3));
+        assertInstanceOf(ResumeResult.NotNow.class, attempt.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        loseNode(0);
+        resumed(alice, 2, id, 0, 0);
+    }
+
+    @Test
+    void theStandbyHandsOverIfThePreviousNodeFailsDuringTheMove() throws Exception {
+        String id = enabled(alice);
+        bob.chat(alice.jid, "1");
+        alice.expectMessage("1");
+        cluster.settle();
+        // The node confirms that it has the session, and fails when it is asked for the state.
+        TestCluster.Node previous = cluster.node(0);
+        CompletableFuture<Void> asked = new CompletableFuture<>();
+        previous.answers.put("session-copy", request -> {
+            asked.complete(null);
+            return new CompletableFuture<>();
+        });
+        Peer fresh = new Peer(cluster.loop(), (BareJid) alice.jid.bare());
+        CompletableFuture<ResumeResult> attempt = alice.resuming(cluster.node(2), fresh, id, 0);
+        asked.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        loseNode(0);
+        assertInstanceOf(ResumeResult.Resumed.class, attempt.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        fresh.expectMessage("1");
+    }
+
+    @Test
+    void theStandbyReroutesTheQueueOfASessionThatIsReplacedWhileItsNodeFails() throws Exception {
+        enabled(alice);
+        bob.chat(alice.jid, "unacknowledged");
+        alice.expectMessage("unacknowledged");
+        cluster.settle();
+        cluster.kill(cluster.node(0));
+        Binding session = cluster.node(2).directory.bindings(alice.jid.bare().toString()).get(0);
+        cluster.node(2).directory.unbind(session.account(), session.resource(), session.session());
+        cluster.settle();
+        Peer again = cluster.node(2).client("alice", session.resource());
+        cluster.declareLost(cluster.node(0));
+        again.expectMessage("unacknowledged");
     }
 
     @Test
