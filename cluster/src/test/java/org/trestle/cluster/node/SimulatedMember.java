@@ -109,10 +109,9 @@ public final class SimulatedMember implements Cluster {
         state.recordSink(records);
         serving = new NodeAvailabilityTracker(environment.loop);
         ApplyBarrier barrier = new Barrier();
-        StateMachineTables allTables = new StateMachineTables(state, this::log, barrier);
-        tables = allTables.declaredOnly();
+        tables = new StateMachineTables(state, this::log, barrier);
         directory = new StateMachineSessionDirectory(state, this::log, this::self, barrier);
-        standbys = new StandbySelector(state, allTables, this::self);
+        standbys = new StandbySelector(state, tables, this::self);
         PeerTransport raft = new SuspendableTransport(environment.raft, () -> raftSuspended);
         log = new OrderedLog(
                 engine.open(self(), data, start, raft, state, ENGINE_TUNING, controlTimers)
@@ -123,7 +122,7 @@ public final class SimulatedMember implements Cluster {
                 LogTuning.LAN.submit());
         RaftMemberEpochView members = new RaftMemberEpochView(self(), log, state);
         NodeUpAnnouncer announcer = new NodeUpAnnouncer(
-                new MemberCommandSubmitter(this::log), allTables, this::memberRows, state::level, environment.record);
+                new MemberCommandSubmitter(this::log), tables, this::memberRows, state::level, environment.record);
         liveness = Liveness.start(
                 transport.control(),
                 log,

@@ -297,7 +297,8 @@ final class MemoryLog implements ReplicatedLog {
         refreshQuorum();
         byte[] body = MemoryWire.write(out -> {
             out.writeLong(term);
-            out.writeLong(sent - quorumContactNanos);
+            // As in the real log, a follower that the leader does not hear loses its lease.
+            out.writeLong(sent - Math.min(quorumContactNanos, of.acknowledged));
             out.writeLong(whole ? disk.snapshotIndex : previous);
             out.writeLong(whole ? disk.snapshotTerm : disk.termAt(previous));
             out.writeLong(commit);

@@ -2,7 +2,6 @@ package org.trestle.cluster.sim;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +14,7 @@ import org.trestle.cluster.time.Timers;
 public final class SimTimers implements Timers {
     private static final Instant BEGINNING = Instant.parse("2026-01-01T00:00:00Z");
 
-    private static final class Task {
+    private static final class Task implements Comparable<Task> {
         final long due;
         final long order;
 
@@ -27,10 +26,14 @@ public final class SimTimers implements Timers {
             this.order = order;
             this.work = work;
         }
+
+        @Override
+        public int compareTo(Task other) {
+            return due != other.due ? Long.compare(due, other.due) : Long.compare(order, other.order);
+        }
     }
 
-    private final PriorityQueue<Task> tasks =
-            new PriorityQueue<>(Comparator.<Task>comparingLong(task -> task.due).thenComparingLong(task -> task.order));
+    private final PriorityQueue<Task> tasks = new PriorityQueue<>();
     private final long start = Duration.ofHours(1).toNanos();
     private long nanos = start;
     private long scheduled;

@@ -10,7 +10,7 @@ import org.trestle.deploy.history.HistoryEvent.EventType;
  */
 abstract class HistoryRule {
     /** The maximum number of stored violations. Further ones usually have the same cause. */
-    private static final int MAX_VIOLATIONS = 20;
+    private static final int MAX_VIOLATIONS = 1_000;
 
     /**
      * @param reason a sentence that describes the violation

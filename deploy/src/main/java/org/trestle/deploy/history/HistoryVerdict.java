@@ -76,11 +76,20 @@ public final class HistoryVerdict {
         return rules.stream().allMatch(rule -> rule.count() == 0);
     }
 
-    /** Returns one line for each violation, with its rule and the events that demonstrate it. */
-    public List<String> violations() {
+    /**
+     * A violation of a rule.
+     *
+     * @param rule the simple name of the rule's class
+     * @param events the events that demonstrate it, oldest first
+     */
+    public record Finding(String rule, String reason, List<HistoryEvent> events) {}
+
+    /** Returns the violations of all rules. */
+    public List<Finding> findings() {
         return rules.stream()
                 .flatMap(rule -> rule.violations().stream()
-                        .map(violation -> rule.description() + ": " + violation.reason() + " " + violation.lines()))
+                        .map(violation ->
+                                new Finding(rule.getClass().getSimpleName(), violation.reason(), violation.lines())))
                 .toList();
     }
 

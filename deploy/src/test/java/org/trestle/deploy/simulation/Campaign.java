@@ -1,6 +1,11 @@
 package org.trestle.deploy.simulation;
 
+import ch.qos.logback.classic.Level;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.deploy.simulation.loader.Defect;
 
 /** Runs many seeds of the simulation, or prints the trace of one. */
@@ -17,14 +22,23 @@ public final class Campaign {
             System.exit(2);
         }
         String defect = arguments.length == 3 ? Defect.valueOf(arguments[2]).name() : "";
-        long first = Long.parseLong(arguments[isTrace ? 1 : 0]);
-        long count = isTrace ? 1 : Long.parseLong(arguments[1]);
+        ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.WARN);
         Simulator simulator = Simulator.load();
+        if (isTrace) {
+            for (String seed : arguments[1].split(",", -1)) {
+                System.out.println(simulator.run(Long.parseLong(seed), defect, System.out::println));
+            }
+            return;
+        }
+        long first = Long.parseLong(arguments[0]);
+        long count = Long.parseLong(arguments[1]);
         long failed = 0;
         long events = 0;
+        Map<String, Integer> exceptions = new TreeMap<>();
         for (long done = 1; done <= count; done++) {
-            Simulator.Outcome outcome = simulator.run(first + done - 1, defect, isTrace ? System.out::println : null);
+            Simulator.Outcome outcome = simulator.run(first + done - 1, defect, null);
             events += outcome.events();
+            outcome.exceptions().forEach(name -> exceptions.merge(name, 1, Integer::sum));
             if (!outcome.problems().isEmpty()) {
                 failed++;
                 System.out.println("seed " + outcome.seed() + " " + outcome.faults() + " FAILS: "
@@ -33,11 +47,12 @@ public final class Campaign {
             if (done % PROGRESS_SEEDS == 0 || done == count) {
                 System.out.printf(
                         Locale.ROOT,
-                        "seeds %d to %d: %d failed, %d events checked%n",
+                        "seeds %d to %d: %d failed, %d events checked; seeds with a documented exception: %s%n",
                         first,
                         outcome.seed(),
                         failed,
-                        events);
+                        events,
+                        exceptions);
             }
         }
         System.exit(failed == 0 ? 0 : 1);

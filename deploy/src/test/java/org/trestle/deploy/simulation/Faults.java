@@ -31,7 +31,19 @@ final class Faults {
         CLOCK_STEP,
         DRAIN,
         UPGRADE,
-        QUORUM_LOSS
+        QUORUM_LOSS;
+
+        /** Returns whether the fault takes its node out of service, or keeps it from answering another node. */
+        boolean isOutage() {
+            return !Set.of(SLOW_DISK, TIMED_OUT_COMMITS, BUSY_LOOPS, CLOCK_STEP).contains(this);
+        }
+    }
+
+    /** @param isFailure whether the outage was not planned */
+    record Outage(String node, boolean isFailure, long fromMicros, long toMicros) {
+        boolean overlaps(long from, long to) {
+            return fromMicros <= to && toMicros >= from;
+        }
     }
 
     /** The lease, with an allowance for the drift of the clocks and for the time that the node takes to fence itself. */
@@ -44,6 +56,7 @@ final class Faults {
     private final List<String> injected;
     private final Set<SimNode> affected = new HashSet<>();
     private final Set<SimNode> stopping = new HashSet<>();
+    private final List<Outage> outages = new ArrayList<>();
     private int pending;
 
     Faults(World world, History history, SimCluster cluster, Workload workload, List<String> injected) {
@@ -61,24 +74,40 @@ final class Faults {
         });
     }
 
+    List<Outage> outages() {
+        return outages;
+    }
+
     boolean areOver() {
         return pending == 0;
     }
 
-    void beginEpisode() {
+    void beginEpisode(Theme theme) {
         SimNode first = world.any(cluster.nodes());
-        workload.focusOn(first);
+        if (theme == Theme.NEW_LOGIN) {
+            first = workload.focusOnForgetfulClient();
+        } else {
+            workload.focusOn(theme == Theme.LAGGING_NODE ? world.any(cluster.nodes()) : first);
+        }
         if (world.chance(15)) {
             workload.delayReconnection(world.chance(70) ? 4_000 : 14_000);
         }
-        schedule(first, 0);
-        if (world.chance(35)) {
-            schedule(world.any(cluster.nodes()), world.chance(50) ? 100 : 3_500);
+        schedule(first, world.any(theme.firstFaults()), 0);
+        if (theme == Theme.ANYTHING && world.chance(45)) {
+            schedule(world.any(cluster.nodes()), world.any(theme.firstFaults()), world.chance(50) ? 100 : 3_500);
         }
-        if (world.chance(30)) {
+        if (theme == Theme.OVERLOAD) {
+            for (int i = 0; i < 10; i++) {
+                world.after(200, 1_000, () -> workload.burst(60));
+            }
+        }
+        if (theme == Theme.CRASH_UNDER_LOAD) {
+            cluster.nodes().forEach(node -> overload(node, 4_000, () -> {}));
+        } else if (world.chance(30)) {
             overload(world.any(cluster.nodes()), 5_000, () -> {});
         }
-        for (int breaks = world.random().nextInt(3); breaks > 0; breaks--) {
+        int minBreaks = theme == Theme.NEW_LOGIN || theme == Theme.LAGGING_NODE ? 2 : 0;
+        for (int breaks = minBreaks + world.random().nextInt(3); breaks > 0; breaks--) {
             pending++;
             world.after(0, 2_500, () -> {
                 workload.burst(40);
@@ -90,12 +119,12 @@ final class Faults {
         }
     }
 
-    private void schedule(SimNode node, int withinMillis) {
+    private void schedule(SimNode node, Kind kind, int withinMillis) {
         if (!affected.add(node)) {
             return;
         }
         pending++;
-        Kind kind = world.any(List.of(Kind.values()));
+
         world.after(0, withinMillis, () -> {
             workload.burst(150);
             world.after(20, 170, () -> {
@@ -112,7 +141,15 @@ final class Faults {
         } else {
             history.record("operator", node, EventType.BEGINS, kind.name());
         }
+        long beginMicros = world.nanos() / 1_000;
         Runnable end = () -> {
+            if (kind.isOutage()) {
+                outages.add(new Outage(
+                        node.toString(),
+                        kind != Kind.DRAIN && kind != Kind.UPGRADE,
+                        beginMicros,
+                        world.nanos() / 1_000));
+            }
             history.record("operator", node, EventType.ENDS, kind.name());
             workload.burst(world.chance(50) ? 20 : 500);
             affected.remove(node);
@@ -144,7 +181,7 @@ final class Faults {
             case STALLED_DISK -> stallDisk(node, millis, end);
             case FAILED_DISK -> {
                 // A node whose log cannot be written halts.
-                node.transport().delayDisk(Duration.ofMinutes(1));
+                node.transport().delayDisk(Duration.ofMillis(250));
                 world.after(0, 200, () -> crash(node, node::kill, millis, end));
             }
             case TIMED_OUT_COMMITS -> {

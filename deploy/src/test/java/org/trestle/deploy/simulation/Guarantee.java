@@ -5,47 +5,262 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.history.HistoryEvent;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryVerdict;
+import org.trestle.deploy.history.HistoryVerdict.Finding;
+import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.workload.Workload;
 
-/** Checks a history with the rules of the fault tests. */
+/**
+ * Checks a history with the rules of the fault tests, and with one more that needs the simulation's knowledge of all
+ * faults. It tolerates the violations that the exceptions on the failover page describe.
+ */
 final class Guarantee {
-    private Guarantee() {}
+    /** How long after its move a session may still lack a replica. */
+    private static final long HANDOVER_MICROS = 700_000;
 
-    static List<String> violations(List<HistoryEvent> events) {
-        return HistoryVerdict.of(withoutExceptions(events)).violations();
+    /** How long after a fault a session may still lack a replica. */
+    private static final long REPLICATION_MICROS = 1_000_000;
+
+    private static final long IN_FLIGHT_MICROS = 200_000;
+
+    /** How long a session may wait for its client after its node has failed. */
+    private static final long ADOPTION_MICROS = 11_000_000;
+
+    private final List<HistoryEvent> events;
+    private final List<SimCluster.Move> moves;
+    private final List<Faults.Outage> outages;
+    private final Map<String, HistoryEvent> sends = new HashMap<>();
+
+    Guarantee(List<HistoryEvent> events, List<SimCluster.Move> moves, List<Faults.Outage> outages) {
+        this.events = events;
+        this.moves = moves;
+        this.outages = outages;
+        events.stream()
+                .filter(event -> event.type() == EventType.SENDS)
+                .forEach(send -> sends.put(send.argument(1), send));
     }
 
-    /** Removes the events that the exceptions on the failover page allow. */
-    private static List<HistoryEvent> withoutExceptions(List<HistoryEvent> events) {
-        Set<String> arrived = new HashSet<>();
-        Map<String, Long> sentAt = new HashMap<>();
-        Map<String, Long> reconnectedAt = new HashMap<>();
-        List<HistoryEvent> kept = new ArrayList<>();
+    /** Reports each violation, and each tolerated one by the name of its exception. */
+    void check(Consumer<String> violations, Consumer<String> exceptions) {
+        List<Finding> findings = new ArrayList<>(HistoryVerdict.of(events).findings());
         for (HistoryEvent event : events) {
-            switch (event.type()) {
-                case SENDS -> sentAt.put(event.argument(1), event.line());
-                case RESUMES, LOSES -> reconnectedAt.put(event.actor(), event.line());
-                case GETS, GETS_LATE -> {
-                    String number = event.argument(1);
-                    // A resent private message is processed again, and a component gets unconfirmed stanzas again.
-                    String reconnected = number.startsWith(Workload.PRIVATE)
-                            ? event.argument(0)
-                            : event.actor().equals(Workload.BRIDGE) ? event.actor() : "";
-                    if (!arrived.add(number) && reconnectedAt.getOrDefault(reconnected, 0L) > sentAt.get(number)) {
-                        continue;
-                    }
-                }
-                default -> {}
+            if (event.type() == EventType.RETURNED && !mayBeReturned(event)) {
+                findings.add(new Finding(
+                        "NoBounceRule",
+                        "returned although both sessions survived: " + event.argument(2),
+                        List.of(event)));
             }
-            kept.add(event);
         }
-        return kept;
+        for (Finding finding : findings) {
+            String exception = exception(finding);
+            if (exception == null) {
+                violations.accept(finding.rule() + ": " + finding.reason() + " " + finding.events());
+            } else {
+                exceptions.accept(exception);
+            }
+        }
     }
 
+    private boolean mayBeReturned(HistoryEvent returned) {
+        HistoryEvent send = sends.get(returned.argument(1));
+        boolean isCommitFailure = returned.argument(2).matches(".*(cluster|quorum).*");
+        return isCommitFailure
+                || Stream.of(send.actor(), send.argument(0))
+                        .anyMatch(peer -> peer.equals(Workload.BRIDGE) || hasLostSession(peer))
+                || (send.argument(0).equals(Workload.ROOM) && hasLostSession(send.actor()));
+    }
+
+    private @Nullable String exception(Finding finding) {
+        HistoryEvent last = finding.events().get(finding.events().size() - 1);
+        HistoryEvent send = finding.events().stream()
+                .map(this::sendOf)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+        if (send == null) {
+            String client = last.type() == EventType.SEES_LEAVE ? last.argument(1) : last.actor();
+            if (!finding.rule().equals("SessionSurvivalRule")) {
+                return null;
+            }
+            return hasInterruptedMove(client)
+                    ? "interrupted move"
+                    : suffersDoubleFailure(client) ? "double failure" : null;
+        }
+        String sender = send.actor();
+        String recipient = send.argument(0);
+        String number = send.argument(1);
+        boolean isUnarchived = number.startsWith(HistoryEvent.UNARCHIVED);
+        boolean isDuplicate = finding.rule().equals("NoDuplicatesRule");
+        boolean isLoss = finding.rule().equals("NoLossRule");
+        boolean isOrder = finding.rule().equals("OrderingRule");
+
+        if ((isDuplicate || isLoss || isOrder)
+                && (sender.equals(Workload.BRIDGE) || recipient.equals(Workload.BRIDGE))
+                && follows(send, Workload.BRIDGE, EventType.LOSES)) {
+            return "broken component connection";
+        }
+        if (isOrder && isOvertakenInFailover(finding, recipient)) {
+            return "order during a failover";
+        }
+        if ((isOrder || finding.reason().contains("was delivered, and is not in the archive"))
+                && follows(send, sender, EventType.BINDS)) {
+            return "new session of the sender";
+        }
+        if (isDuplicate
+                && (isUnarchived || last.type() == EventType.GETS_LATE)
+                && follows(send, recipient, EventType.BINDS)) {
+            return "new session of the recipient";
+        }
+        if (isOrder && last.type() == EventType.GETS_LATE && hasLostSession(recipient)) {
+            return "new session of the recipient"; // Offline messages wait for the session's initial presence.
+        }
+        if (isLoss
+                && follows(send, recipient, EventType.BINDS)
+                && (isUnarchived ? isJustBeforeAFailure(send) : hasSendersNodeFailed(send))) {
+            return "new session of the recipient";
+        }
+        if (isLoss && isUnarchived && wasQueuedOnAFailingNode(send, recipient)) {
+            return "double failure";
+        }
+        if (isDuplicate && recipient.equals(Workload.REMOTE_USER) && isFailingBetween(send, last)) {
+            return "fenced owner of a link";
+        }
+        if (isLoss && hasAbandonedLogin(recipient)) {
+            return "session without resumption";
+        }
+        if (isLoss && hasInterruptedMove(recipient)) {
+            return "interrupted move";
+        }
+        if ((isLoss || isDuplicate || finding.reason().contains("in another order than the archive"))
+                && (suffersDoubleFailure(recipient) || suffersDoubleFailure(sender))) {
+            return "double failure";
+        }
+        return null;
+    }
+
+    /**
+     * Returns whether a stanza was overtaken by one on the other path while its recipient was moving or a node was out of
+     * service, or by one on the same path because a node failed during the recipient's move.
+     */
+    private boolean isOvertakenInFailover(Finding finding, String recipient) {
+        HistoryEvent first = finding.events().get(0);
+        long from = first.micros();
+        long to = finding.events().get(finding.events().size() - 1).micros();
+        long unarchived = finding.events().stream()
+                .filter(event ->
+                        event.type() == EventType.SENDS && event.argument(1).startsWith(HistoryEvent.UNARCHIVED))
+                .count();
+        List<SimCluster.Move> own = moves.stream()
+                .filter(move -> recipient.startsWith(move.user()))
+                .filter(move -> move.micros() > from - REPLICATION_MICROS && move.micros() < to)
+                .toList();
+        if (unarchived == 1) {
+            return !own.isEmpty()
+                    || outages.stream().anyMatch(outage -> outage.overlaps(from - REPLICATION_MICROS, to));
+        }
+        return own.stream()
+                .anyMatch(move -> !move.wasWaiting()
+                        && outages.stream()
+                                .anyMatch(outage -> outage.isFailure()
+                                        && outage.overlaps(move.micros(), move.micros() + HANDOVER_MICROS)));
+    }
+
+    private @Nullable HistoryEvent sendOf(HistoryEvent event) {
+        return switch (event.type()) {
+            case SENDS, ACKED, RETURNED, GETS, GETS_LATE -> sends.get(event.argument(1));
+            case HEARS, READS_UP, ARCHIVED -> sends.get(event.argument(2));
+            default -> null;
+        };
+    }
+
+    private Stream<HistoryEvent> all(String actor, EventType type) {
+        return events.stream()
+                .filter(event -> event.type() == type && event.actor().equals(actor));
+    }
+
+    private boolean follows(HistoryEvent earlier, String actor, EventType type) {
+        return all(actor, type).anyMatch(event -> event.line() > earlier.line());
+    }
+
+    /** Returns whether a node may have received the stanza, but failed before it could replicate it. */
+    private boolean isJustBeforeAFailure(HistoryEvent send) {
+        return outages.stream()
+                .anyMatch(outage -> outage.isFailure()
+                        && outage.fromMicros() > send.micros()
+                        && outage.fromMicros() < send.micros() + IN_FLIGHT_MICROS);
+    }
+
+    /** Returns whether the node that kept a sent message for its recipient has failed since. */
+    private boolean hasSendersNodeFailed(HistoryEvent send) {
+        return outages.stream()
+                .anyMatch(outage ->
+                        outage.isFailure() && outage.node().equals(send.node()) && outage.toMicros() > send.micros());
+    }
+
+    /** Returns whether a second node has failed while stanzas were queued for the recipient's failover. */
+    private boolean wasQueuedOnAFailingNode(HistoryEvent send, String recipient) {
+        return moves.stream()
+                .filter(move -> recipient.startsWith(move.user()) && move.wasWaiting() && move.micros() > send.micros())
+                .anyMatch(move -> outages.stream()
+                                .filter(outage -> outage.isFailure()
+                                        && outage.overlaps(
+                                                move.micros() - ADOPTION_MICROS, move.micros() + HANDOVER_MICROS))
+                                .count()
+                        > 1);
+    }
+
+    private boolean isFailingBetween(HistoryEvent first, HistoryEvent last) {
+        return outages.stream()
+                .anyMatch(outage -> outage.isFailure() && outage.overlaps(first.micros(), last.micros()));
+    }
+
+    private boolean hasLostSession(String client) {
+        return all(client, EventType.BINDS).count() > 1;
+    }
+
+    /** Returns whether the client has lost a connection between binding a resource and enabling resumption. */
+    private boolean hasAbandonedLogin(String client) {
+        return all(client, EventType.LOSES).anyMatch(event -> event.argument(0).equals(Workload.WHILE_BINDING));
+    }
+
+    /** Returns whether the client's session has ended because a node failed while it took the session over. */
+    private boolean hasInterruptedMove(String client) {
+        return hasLostSession(client)
+                && moves.stream()
+                        .filter(move -> client.startsWith(move.user()))
+                        .anyMatch(move -> outages.stream()
+                                .anyMatch(outage -> outage.isFailure()
+                                        && move.to().equals(outage.node())
+                                        && outage.overlaps(move.micros(), move.micros() + HANDOVER_MICROS)));
+    }
+
+    /** Returns whether a node of the client has failed while, or shortly before or after, another one was out of service. */
+    private boolean suffersDoubleFailure(String client) {
+        Set<String> nodes = new HashSet<>();
+        all(client, EventType.BINDS).forEach(event -> nodes.add(event.node()));
+        moves.stream().filter(move -> client.startsWith(move.user())).forEach(move -> nodes.add(move.to()));
+        for (Faults.Outage own : outages) {
+            for (Faults.Outage other : outages) {
+                if (nodes.contains(own.node())
+                        && !other.node().equals(own.node())
+                        && (own.isFailure() || other.isFailure())
+                        && own.overlaps(
+                                other.fromMicros() - REPLICATION_MICROS, other.toMicros() + REPLICATION_MICROS)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    /** Returns whether a stanza has been acknowledged, but has neither arrived nor been returned. */
     static boolean lacksDeliveries(List<HistoryEvent> events) {
         Set<String> missing = new HashSet<>();
         events.stream()

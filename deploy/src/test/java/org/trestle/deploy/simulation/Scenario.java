@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -32,7 +33,7 @@ final class Scenario {
         public Outcome run(long seed, String defect, @Nullable Consumer<String> trace) {
             World world = World.begin(seed, trace, defect);
             Patches.reset();
-            Scenario scenario = new Scenario(world);
+            Scenario scenario = new Scenario(world, Theme.of(seed));
             try {
                 scenario.run();
             } catch (RuntimeException failure) {
@@ -43,17 +44,21 @@ final class Scenario {
             for (HistoryEvent event : events) {
                 digest = 31 * digest + event.micros() + event.arguments().hashCode();
             }
-            return new Outcome(seed, List.copyOf(world.problems()), scenario.injected, events.size(), digest);
+            return new Outcome(
+                    seed, List.copyOf(world.problems()), scenario.injected, scenario.exceptions, events.size(), digest);
         }
     }
 
     private final World world;
+    private final Theme theme;
     private final History history;
     private final SimCluster cluster;
     private final List<SimNode> allNodes = new ArrayList<>();
     private final List<String> injected = new ArrayList<>();
+    private final Set<String> exceptions = new TreeSet<>();
 
-    private Scenario(World world) {
+    private Scenario(World world, Theme theme) {
+        this.theme = theme;
         this.world = world;
         this.history = new History(world);
         this.cluster = new SimCluster(world, "trestle.test", "node", world.chance(20) ? 5 : 3);
@@ -70,7 +75,10 @@ final class Scenario {
             injected.add("MIXED_LEVELS");
             cluster.nodes().forEach(node -> node.level(world.chance(50) ? Cluster.LEVEL_STORE_AND_QUOTAS : 0));
         }
-        Workload workload = new Workload(world, history, cluster, remote);
+        Workload workload = new Workload(world, history, cluster, remote, theme == Theme.NEW_LOGIN || world.chance(50));
+        if (theme == Theme.OVERLOAD || theme == Theme.NEW_LOGIN) {
+            workload.sendOnlyChatMessages();
+        }
         Faults faults = new Faults(world, history, cluster, workload, injected);
         await("the peers log in", () -> workload.unsettled().isEmpty(), workload::unsettled);
         Patches.enableDefects();
@@ -78,7 +86,7 @@ final class Scenario {
         for (int episodes = 1 + world.random().nextInt(2);
                 episodes > 0 && world.problems().isEmpty();
                 episodes--) {
-            faults.beginEpisode();
+            faults.beginEpisode(theme);
             await("the faults end", faults::areOver, List::of);
             await(
                     "the cluster recovers",
@@ -91,7 +99,7 @@ final class Scenario {
         await("all stanzas are acknowledged", () -> workload.unsettled().isEmpty(), workload::unsettled);
         awaitDeliveries();
         workload.finish();
-        Guarantee.violations(history.events()).forEach(world::fail);
+        new Guarantee(history.events(), cluster.moves(), faults.outages()).check(world::fail, exceptions::add);
         await("all queues and budgets are empty", () -> leftovers().isEmpty(), this::leftovers);
     }
 

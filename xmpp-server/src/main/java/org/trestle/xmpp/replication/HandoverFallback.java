@@ -1,16 +1,17 @@
 package org.trestle.xmpp.replication;
 
-import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Cluster;
+import io.netty.buffer.Unpooled;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.time.Duration;
-import java.util.Map;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
-import java.nio.charset.StandardCharsets;
 import org.trestle.cluster.time.Timers;
-import io.netty.buffer.Unpooled;
 
 /**
  * Saves a moving session whose previous node fails before it has handed the state over. The standby of that node still has
@@ -35,9 +36,13 @@ final class HandoverFallback {
         this.store = store;
         this.timers = timers;
         // The barrier makes sure that this node has applied the move.
-        cluster.rpc().register(SUBJECT, request -> cluster.tables()
-                .barrier()
-                .thenCompose(applied -> store.handOverReplica(new String(request, StandardCharsets.UTF_8))));
+        cluster.rpc()
+                .register(
+                        SUBJECT,
+                        request -> cluster.tables()
+                                .barrier()
+                                .thenCompose(
+                                        applied -> store.handOverReplica(new String(request, StandardCharsets.UTF_8))));
     }
 
     /**
@@ -72,13 +77,14 @@ final class HandoverFallback {
     }
 
     void nodeLost(NodeId node) {
-        for (Fetch fetch : pending.keySet()) {
+        for (Fetch fetch : List.copyOf(pending.keySet())) {
             CompletableFuture<SessionReplica> result = fetch.node.equals(node) ? pending.remove(fetch) : null;
             if (result != null) {
                 // A failure is ignored: the previous node may still answer, and the timeout covers the other cases.
                 cluster.rpc()
                         .call(fetch.standby, SUBJECT, fetch.moveId.getBytes(StandardCharsets.UTF_8))
-                        .thenAccept(state -> result.complete(SessionReplica.readHandover(Unpooled.wrappedBuffer(state))));
+                        .thenAccept(
+                                state -> result.complete(SessionReplica.readHandover(Unpooled.wrappedBuffer(state))));
             }
         }
     }

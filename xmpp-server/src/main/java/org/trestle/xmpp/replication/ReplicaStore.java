@@ -260,7 +260,10 @@ final class ReplicaStore implements SessionReplicas {
                 departures.put(
                         session,
                         new Departure(
-                                moveId(session), directory.appliedIndex(), before.node(), router.lastCommitted(session)));
+                                moveId(session),
+                                directory.appliedIndex(),
+                                before.node(),
+                                router.lastCommitted(session)));
             }
             return;
         }
@@ -277,7 +280,8 @@ final class ReplicaStore implements SessionReplicas {
             SessionReplica replica = replicas.get(session);
             if (replica != null) {
                 synchronized (replica) {
-                    replica.stopFollowingLog(directory.appliedIndex()); // The new node now derives room stanzas from the log itself.
+                    replica.stopFollowingLog(
+                            directory.appliedIndex()); // The new node now derives room stanzas from the log itself.
                 }
             }
             handOverWhenDrained(session, new Departure(moveId, directory.appliedIndex(), source, committed));

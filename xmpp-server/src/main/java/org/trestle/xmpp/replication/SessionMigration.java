@@ -1,6 +1,5 @@
 package org.trestle.xmpp.replication;
 
-import org.trestle.cluster.api.NodeId;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.Map;
@@ -17,6 +16,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.jid.BareJid;
@@ -270,18 +270,21 @@ final class SessionMigration implements RemoteResumption {
             boolean isRecovered = endpoints.get(after.session()) != null;
             sessions.register(now.session);
             sessions.sessionContext().failover().releaseBuffered(after);
-            fallback.guard(before, replicator.fetch(before.node(), after.session())).whenComplete((replica, failed) -> {
-                if (failed != null) {
-                    now.replica.completeExceptionally(failed);
-                } else if (before.waiting() && !isRecovered) {
-                    now.replica.complete(replica);
-                } else {
-                    now.session
-                            .loop()
-                            .schedule(
-                                    () -> now.replica.complete(replica), IN_FLIGHT_GRACE_MILLIS, TimeUnit.MILLISECONDS);
-                }
-            });
+            fallback.guard(before, replicator.fetch(before.node(), after.session()))
+                    .whenComplete((replica, failed) -> {
+                        if (failed != null) {
+                            now.replica.completeExceptionally(failed);
+                        } else if (before.waiting() && !isRecovered) {
+                            now.replica.complete(replica);
+                        } else {
+                            now.session
+                                    .loop()
+                                    .schedule(
+                                            () -> now.replica.complete(replica),
+                                            IN_FLIGHT_GRACE_MILLIS,
+                                            TimeUnit.MILLISECONDS);
+                        }
+                    });
         }
     }
 }

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.route;
 
-import org.trestle.xmpp.endpoint.ForwardedSource;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -12,6 +11,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.endpoint.OriginatorSource;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;

@@ -5,9 +5,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.time.Timers;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
+import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.PendingCommits;
 import org.trestle.xmpp.session.HandledStanzaCounter;
 
@@ -249,8 +249,6 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         delivered = count;
         safe = count;
     }
-
-    
 
     /**
      * Restarts the period in which resent stanzas are expected. Called when the client resumes a session that this node

@@ -435,7 +435,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         resend();
         session.setCsiQueue(null);
         context.meters().resumed();
-        
+
         ConferenceUrlParameters query = resumedQuery(session.query(), other.query());
         if (!query.equals(session.query())) {
             session.query(query);

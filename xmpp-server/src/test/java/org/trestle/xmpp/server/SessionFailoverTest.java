@@ -1,12 +1,12 @@
 package org.trestle.xmpp.server;
 
-import org.trestle.cluster.api.Binding;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -16,6 +16,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.stanza.Iq;
@@ -393,7 +394,8 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         alice.expectMessage("unacknowledged");
         cluster.settle();
         cluster.kill(cluster.node(0));
-        Binding session = cluster.node(2).directory.bindings(alice.jid.bare().toString()).get(0);
+        Binding session =
+                cluster.node(2).directory.bindings(alice.jid.bare().toString()).get(0);
         cluster.node(2).directory.unbind(session.account(), session.resource(), session.session());
         cluster.settle();
         Peer again = cluster.node(2).client("alice", session.resource());

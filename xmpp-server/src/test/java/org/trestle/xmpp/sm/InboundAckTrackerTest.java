@@ -1,9 +1,9 @@
 package org.trestle.xmpp.sm;
 
-import org.trestle.cluster.sim.SimTimers;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -12,6 +12,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.sim.SimTimers;
 
 final class InboundAckTrackerTest {
     private final FakeHost host = new FakeHost();

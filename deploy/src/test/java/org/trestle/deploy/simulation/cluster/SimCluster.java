@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
@@ -19,6 +21,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.trestle.auth.callbridge.Secret;
 import org.trestle.auth.keys.ClusterKey;
+import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.ReplicatedLogFactory;
@@ -36,6 +39,9 @@ import org.trestle.xmpp.server.SimulatedServer;
 
 /** The nodes that serve one domain. As a dialer, it connects other servers to these nodes. */
 public final class SimCluster implements RemoteServerDialer {
+    /** @param wasWaiting whether the session has moved from a replica, and not from a node that served it */
+    public record Move(String user, String to, boolean wasWaiting, long micros) {}
+
     final World world;
     final SimFabric fabric;
     final MemoryEngine engine;
@@ -44,6 +50,7 @@ public final class SimCluster implements RemoteServerDialer {
     private final List<SimNode> nodes = new ArrayList<>();
     private final List<BiConsumer<SimNode, Long>> lossListeners = new ArrayList<>();
     private final Set<Long> losses = new HashSet<>();
+    private final Map<Long, Move> moves = new TreeMap<>();
     private SimCluster remote = this;
 
     /** @param prefix the name of the nodes, without their numbers */
@@ -116,10 +123,22 @@ public final class SimCluster implements RemoteServerDialer {
 
     void lost(NodeId id, long index) {
         if (losses.add(index)) {
-            nodes.stream()
-                    .filter(node -> node.id().equals(id))
-                    .forEach(node -> lossListeners.forEach(listener -> listener.accept(node, index)));
+            lossListeners.forEach(listener -> listener.accept(node(id), index));
         }
+    }
+
+    private SimNode node(NodeId id) {
+        return nodes.stream().filter(node -> node.id().equals(id)).findFirst().orElseThrow();
+    }
+
+    void moved(long index, Binding before, Binding after) {
+        String user = after.account().substring(0, after.account().indexOf('@'));
+        moves.putIfAbsent(
+                index, new Move(user, node(after.node()).toString(), before.waiting(), world.nanos() / 1_000));
+    }
+
+    public List<Move> moves() {
+        return List.copyOf(moves.values());
     }
 
     public String domain() {

@@ -112,6 +112,7 @@ public final class SimNode {
                     cluster.lost(lost.id(), index);
                 }
             });
+            DirectoryObserver.install(cluster, member);
             Store store = cluster.archives.open(new ReplicatedStore(records, member, timers, registry));
             accounts = new ReplicatedAccountStore(
                     member.tables(), new KeyDerivation(new SecureRandom(), 1, 100), timers::now);

@@ -1,21 +1,34 @@
 package org.trestle.deploy.simulation.loader;
 
+import java.util.regex.Pattern;
+
 /** A defect that the simulation can inject into the server, to show that it finds it. {@link Patches} implements them. */
 public enum Defect {
     /** Reverts dec24989: the sender's node does not reroute the archived messages for an ended session on a lost node. */
-    ARCHIVED_MESSAGE_FORGOTTEN,
+    ARCHIVED_MESSAGE_FORGOTTEN("NoLossRule: m\\d+ .* to dave"),
     /** Reverts f10a3646: a stanza that arrives before the move of its session is sent back to the previous node. */
-    EARLY_STANZA_SENT_BACK,
+    EARLY_STANZA_SENT_BACK("NoBounceRule"),
     /** Reverts fbd74878: an archived message does not wait for the direct stanzas that are queued on a busy loop. */
-    ARCHIVED_MESSAGE_OVERTAKES,
+    ARCHIVED_MESSAGE_OVERTAKES("OrderingRule: .* got unarchived.* after m"),
     /** Invariant 1: a node keeps serving its sessions without a lease. */
-    NO_FENCING,
+    NO_FENCING("FencingRule"),
     /** Invariant 2: a stanza is sent to the client before the standby has it. */
-    DELIVERY_BEFORE_REPLICATION,
+    DELIVERY_BEFORE_REPLICATION("No(Duplicates|Loss)Rule"),
     /** Invariant 3: a stanza is acknowledged before other nodes have it. */
-    ACKNOWLEDGEMENT_BEFORE_REPLICATION,
+    ACKNOWLEDGEMENT_BEFORE_REPLICATION("NoLossRule|the handled count is wrong"),
     /** Invariant 4: sequence numbers are ignored. */
-    NO_DUPLICATE_FILTER,
-    /** Invariant 5: the frames in flight to a lost node are returned after newer stanzas have been buffered. */
-    LATE_RETURN_OF_FRAMES
+    NO_DUPLICATE_FILTER("NoDuplicatesRule"),
+    /** Invariant 5: the frames in flight to a lost node are returned late, and stay behind newer stanzas. */
+    LATE_RETURN_OF_FRAMES("OrderingRule");
+
+    private final Pattern symptom;
+
+    Defect(String symptom) {
+        this.symptom = Pattern.compile(symptom);
+    }
+
+    /** Returns whether a problem that the simulation reports is what this defect is expected to cause. */
+    public boolean causes(String problem) {
+        return symptom.matcher(problem).lookingAt();
+    }
 }

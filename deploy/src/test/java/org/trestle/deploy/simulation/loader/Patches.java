@@ -54,12 +54,14 @@ public final class Patches {
             defect(Defect.ARCHIVED_MESSAGE_FORGOTTEN, "ArchivedMessageResendBuffer", "nodeLost", NOTHING),
             new Patch("StanzaDispatcher", "deliverTo", Defect.EARLY_STANZA_SENT_BACK, NOTHING, "OtherNodeStanzaSource"),
             defect(Defect.ARCHIVED_MESSAGE_OVERTAKES, "LoopBatcher$LoopQueue", "hasTasksUpTo", none -> true),
-            defect(Defect.NO_FENCING, "NodeAvailabilityTracker", "set", NOTHING),
+            defect(Defect.NO_FENCING, "Liveness", "evaluate", NOTHING),
+            defect(Defect.NO_FENCING, "Liveness", "serving", none -> true),
             defect(Defect.DELIVERY_BEFORE_REPLICATION, "SessionReplicator", "whenReplicated", RUN_AT_ONCE),
             defect(Defect.ACKNOWLEDGEMENT_BEFORE_REPLICATION, "SessionReplicator", "whenSafe", RUN_AT_ONCE),
             defect(Defect.NO_DUPLICATE_FILTER, "DuplicateFilter", "isNew", sender -> true),
             defect(Defect.LATE_RETURN_OF_FRAMES, "PeerTransportNodeBus", "returnFramesNow", NOTHING),
-            defect(Defect.LATE_RETURN_OF_FRAMES, "PeerTransportNodeBus", "checkEpochs", NOTHING));
+            defect(Defect.LATE_RETURN_OF_FRAMES, "PeerTransportNodeBus", "checkEpochs", NOTHING),
+            defect(Defect.LATE_RETURN_OF_FRAMES, "StanzaAwaitingReplica", "inOrder", stanzas -> stanzas));
 
     private static boolean defectsEnabled;
 

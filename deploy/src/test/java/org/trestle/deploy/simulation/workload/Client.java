@@ -29,7 +29,9 @@ final class Client extends Peer {
     private @Nullable String resumptionId;
     private boolean authenticated;
     private boolean counting;
+    private boolean binding;
     private String requestMicros = "";
+    private long probeMicros;
     private int received;
     private int acknowledged;
 
@@ -82,6 +84,7 @@ final class Client extends Peer {
     @Override
     void connected() {
         authenticated = false;
+        probeMicros = -1;
         counting = false;
         sendHeader();
     }
@@ -106,7 +109,10 @@ final class Client extends Peer {
             case "enabled" -> enabled(element);
             case "resumed" -> resumed(element);
             case "failed" -> refused();
-            case "a" -> acknowledge(element);
+            case "a" -> {
+                answered();
+                acknowledge(element);
+            }
             case "r" -> confirm();
             case "message", "presence", "iq" -> stanza(element);
             default -> world.fail(name + " received " + element);
@@ -127,6 +133,7 @@ final class Client extends Peer {
     }
 
     private void bind() {
+        binding = true;
         write("<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>phone</resource>"
                 + "</bind></iq><enable" + SM + " resume='true'/>");
     }
@@ -168,6 +175,7 @@ final class Client extends Peer {
     private void goOnline() {
         online = true;
         counting = true;
+        binding = false;
         flush();
         probe();
     }
@@ -184,6 +192,13 @@ final class Client extends Peer {
             if (sent != null) {
                 history.record(name, node(), EventType.ACKED, sent.to(), sent.number());
             }
+        }
+    }
+
+    private void answered() {
+        if (probeMicros >= 0) {
+            history.record(name, node(), EventType.ANSWERED, Long.toString(probeMicros));
+            probeMicros = -1;
         }
     }
 
@@ -226,15 +241,25 @@ final class Client extends Peer {
 
     @Override
     void probe() {
+        if (probeMicros < 0 && unacknowledged.isEmpty()) {
+            probeMicros = history.micros();
+        }
         write("<r" + SM + "/>");
         expectInput();
     }
 
+    /** A new login waits until the node of the previous session has answered or has been declared lost. */
+    @Override
+    long timeoutMillis() {
+        return binding ? Math.max(4_500, super.timeoutMillis()) : super.timeoutMillis();
+    }
+
     @Override
     void disconnected(String reason) {
-        if (online && !isStopped()) {
-            history.record(name, node(), EventType.LOSES, reason);
+        if ((online || binding) && !isStopped()) {
+            history.record(name, node(), EventType.LOSES, binding ? Workload.WHILE_BINDING : reason);
         }
+        binding = false;
     }
 
     @Override

@@ -16,18 +16,21 @@ import org.trestle.deploy.simulation.runtime.World;
 public final class Workload {
     public static final String BRIDGE = Component.NAME;
 
-    static final String ROOM = "room";
+    public static final String ROOM = "room";
+
+    /** The reason of a lost connection whose client had asked for a new session. */
+    public static final String WHILE_BINDING = "while-binding";
 
     /** The client that sometimes logs in again instead of resuming. */
     static final String FORGETFUL = "dave.1";
 
-    static final String REMOTE_USER = "rita";
+    public static final String REMOTE_USER = "rita";
 
     // The prefixes of the stanzas' numbers.
     static final String ARCHIVED = "m";
     static final String UNARCHIVED = HistoryEvent.UNARCHIVED + "chat";
     static final String REQUEST = HistoryEvent.UNARCHIVED + "iq";
-    public static final String PRIVATE = HistoryEvent.UNARCHIVED + "private";
+    static final String PRIVATE = HistoryEvent.UNARCHIVED + "private";
 
     private static final String NO_STORE = "<no-permanent-store xmlns='urn:xmpp:hints'/>";
     private static final int MAX_BURSTS = 16;
@@ -44,7 +47,8 @@ public final class Workload {
     private boolean sending;
 
     /** Forms the clusters, and logs the peers in. {@code remote} is another server, or null. */
-    public Workload(World world, History history, SimCluster cluster, @Nullable SimCluster remote) {
+    public Workload(
+            World world, History history, SimCluster cluster, @Nullable SimCluster remote, boolean hasForgetfulClient) {
         this.world = world;
         this.history = history;
         this.cluster = cluster;
@@ -55,7 +59,7 @@ public final class Workload {
         for (String name : List.of("alice", "bob", "carol")) {
             clients.add(new Client(world, history, cluster, name, hasRoom ? room : null, inbox, () -> resuming(name)));
         }
-        if (world.chance(50)) {
+        if (hasForgetfulClient) {
             clients.add(new Client(world, history, cluster, FORGETFUL, null, inbox, () -> resuming(FORGETFUL)));
         }
         if (remote != null) {
@@ -98,6 +102,12 @@ public final class Workload {
         all.stream().filter(kind -> world.chance(60)).forEach(kinds::add);
     }
 
+    public void sendOnlyChatMessages() {
+        kinds.clear();
+        kinds.add(from -> message(from, ARCHIVED));
+        kinds.add(from -> message(from, UNARCHIVED));
+    }
+
     private Peer recipient(Peer from) {
         Peer to = world.chance(70) ? focus : world.any(peers);
         while (to == from || (from.cluster != cluster && to instanceof Component)) {
@@ -123,7 +133,8 @@ public final class Workload {
         Peer to = recipient(from);
         History.Sent sent = history.send(from.name, from.node(), to.name, REQUEST);
         from.send(
-                "<iq type='set' id='" + sent.number() + "' to='" + to.address() + "'><act xmlns='urn:example'/></iq>",
+                "<iq type='set' id='" + sent.number() + "' to='" + to.address() + "'><act xmlns='urn:example'>"
+                        + sent.number() + "</act></iq>",
                 sent);
     }
 
@@ -196,6 +207,16 @@ public final class Workload {
         bursts = 0;
     }
 
+    /** Directs most traffic to the client that logs in again, and returns its node. */
+    public SimNode focusOnForgetfulClient() {
+        focus = clients.stream()
+                .filter(client -> client.name.equals(FORGETFUL))
+                .findFirst()
+                .orElseThrow();
+        bursts = 0;
+        return focus.node();
+    }
+
     /** Sends a few stanzas from two peers within this time. */
     public void burst(int millis) {
         if (bursts++ < MAX_BURSTS) {
@@ -215,7 +236,10 @@ public final class Workload {
     /** Breaks the connection of the client in focus. It resumes its session, or logs in again if it is the forgetful one. */
     public void breakConnection() {
         if (focus instanceof Client client && client.cluster == cluster) {
-            if (client.name.equals(FORGETFUL) && client.online) {
+            if (client.name.equals(FORGETFUL)) {
+                if (!client.online) {
+                    return;
+                }
                 client.forgetSession();
             }
             client.disconnect("broken", world.chance(50));

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.route.delivery;
 
-import org.trestle.xmpp.jid.FullJid;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +14,7 @@ import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
+import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.route.bus.Envelope;
@@ -122,7 +122,10 @@ public final class StanzaDispatcher {
     private boolean isServedElsewhere(ClientSession session) {
         FullJid jid = session.address();
         Binding now = directory.binding(jid.bareJid().toString(), jid.resource());
-        return now != null && !now.waiting() && !isLocal(now.node()) && now.session().equals(session.id());
+        return now != null
+                && !now.waiting()
+                && !isLocal(now.node())
+                && now.session().equals(session.id());
     }
 
     /** Delivers to a local endpoint on its event loop. Returns false if that loop has shut down. */

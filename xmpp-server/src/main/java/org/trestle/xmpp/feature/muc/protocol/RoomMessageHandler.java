@@ -1,7 +1,5 @@
 package org.trestle.xmpp.feature.muc.protocol;
 
-import org.trestle.xmpp.endpoint.Endpoint;
-import org.trestle.xmpp.endpoint.ForwardedSource;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -11,6 +9,8 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.archive.ArchiveRules;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.HistoryEntry;

@@ -1,0 +1,37 @@
+package org.trestle.deploy.simulation;
+
+import java.util.List;
+import org.trestle.deploy.simulation.Faults.Kind;
+
+/** What a seed concentrates on. Some combinations of faults and traffic would otherwise be rare. */
+enum Theme {
+    /** A client logs in again while its node is unreachable. */
+    NEW_LOGIN(Kind.POWER_LOSS, Kind.POWER_LOSS, Kind.ISOLATION, Kind.PAUSE),
+    /** Archived and direct messages queue up on overloaded event loops. */
+    OVERLOAD(Kind.BUSY_LOOPS),
+    /** Sessions move between nodes, one of which applies the log late. */
+    LAGGING_NODE(Kind.SLOW_DISK),
+    /** A node fails, and its event loops and those of the others are busy. */
+    CRASH_UNDER_LOAD(Kind.CRASH, Kind.POWER_LOSS),
+    /** A node is cut off from the others, but not from its clients. */
+    ISOLATED_NODE(Kind.ISOLATION),
+    ANYTHING(Kind.values());
+
+    private static final int PERIOD = 16;
+
+    private final List<Kind> firstFaults;
+
+    Theme(Kind... firstFaults) {
+        this.firstFaults = List.of(firstFaults);
+    }
+
+    /** Each special theme gets one seed in {@value #PERIOD}. */
+    static Theme of(long seed) {
+        return values()[Math.min(Math.floorMod(seed, PERIOD), ANYTHING.ordinal())];
+    }
+
+    /** Returns the kinds of fault with which an episode begins. */
+    List<Kind> firstFaults() {
+        return firstFaults;
+    }
+}

@@ -1,0 +1,36 @@
+package org.trestle.deploy.simulation.cluster;
+
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.deploy.simulation.runtime.World;
+
+/** Records the moves of sessions. It also traces their failovers and the choice of the standby, as one node applies them. */
+record DirectoryObserver(World world, SimCluster cluster, Cluster node) implements ClusterSessionDirectory.Listener {
+    static void install(SimCluster cluster, Cluster node) {
+        World world = cluster.world;
+        node.directory().listen(new DirectoryObserver(world, cluster, node));
+        node.standbys().onStandbyChange(standby -> world.trace(() -> world.loop() + " chooses " + standby));
+    }
+
+    private void trace(String event, Binding session) {
+        world.trace(() -> world.loop() + " applies: session " + session.session() + " of " + session.account() + " "
+                + event + " node " + Long.parseLong(session.node().value(), 16));
+    }
+
+    @Override
+    public void suspended(Binding before, Binding after) {
+        trace("waits on", after);
+    }
+
+    @Override
+    public void moved(Binding before, Binding after) {
+        cluster.moved(node.directory().appliedIndex(), before, after);
+        trace("moves to", after);
+    }
+
+    @Override
+    public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
+        trace("ends (" + cause + ") on", binding);
+    }
+}
