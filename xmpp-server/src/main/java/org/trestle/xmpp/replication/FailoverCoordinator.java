@@ -199,7 +199,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
      * the local session object, which still exists if this node was fenced and has recovered.
      */
     private boolean hasState(String id) {
-        return store.hasReplica(id)
+        return store.hasCurrentReplica(id)
                 || (endpoints.get(id) instanceof ClientSession session
                         && (session.isResumable() || session.isRestoring()));
     }

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -62,6 +63,12 @@ final class ReplicaStore implements SessionReplicas {
     /** The sessions that have left the directory, but whose node has not deleted the replica yet, with that node. */
     private final Map<String, NodeId> ended = new ConcurrentHashMap<>();
 
+    /**
+     * The sessions that have moved twice since their replica was last changed. Their clients have received counts and
+     * stanzas that the replica lacks, so it must not be used even if the session comes back to the same node.
+     */
+    private final Set<String> outdated = ConcurrentHashMap.newKeySet();
+
     private final MigratedSessionStateCache handovers;
 
     /**
@@ -113,11 +120,25 @@ final class ReplicaStore implements SessionReplicas {
         return replicas.containsKey(session);
     }
 
+    /** Returns whether this node has a replica from which the session can continue. */
+    boolean hasCurrentReplica(String session) {
+        return hasReplica(session) && !outdated.contains(session);
+    }
+
+    /** Removes a session's replica, and returns it unless it is outdated. */
+    private @Nullable SessionReplica removeReplica(String session) {
+        SessionReplica replica = replicas.remove(session);
+        return outdated.remove(session) ? null : replica;
+    }
+
     /** Applies a frame of replication records. */
     void applyFrame(NodeId from, ByteBuf frame) {
         while (frame.isReadable()) {
             String session = StanzaCodec.text(frame);
             int kind = frame.getByte(frame.readerIndex());
+            if (!outdated.isEmpty()) {
+                outdated.remove(session);
+            }
             if (kind == DELETE) {
                 frame.skipBytes(1);
                 replicas.remove(session);
@@ -255,6 +276,10 @@ final class ReplicaStore implements SessionReplicas {
     /** Prepares the state of a session that has moved away from this node, for its new node to fetch. */
     void moved(Binding before, Binding after) {
         String session = before.session();
+        boolean movesFromReplica = before.waiting() && before.node().equals(cluster.self());
+        if (!movesFromReplica && departures.remove(session) != null && hasReplica(session)) {
+            outdated.add(session);
+        }
         if (!before.node().equals(cluster.self())) {
             if (before.node().equals(sources.get(session))) {
                 departures.put(
@@ -305,7 +330,7 @@ final class ReplicaStore implements SessionReplicas {
         cluster.bus().whenDrained(move.source, () -> {
             // If the new node has replicated the session meanwhile, the replica is a newer one and must stay.
             boolean isReplaced = !move.source.equals(sources.getOrDefault(session, move.source));
-            SessionReplica replica = isReplaced ? null : replicas.remove(session);
+            SessionReplica replica = isReplaced ? null : removeReplica(session);
             if (replica == null) {
                 handoverFuture(move.moveId).completeExceptionally(unknownSession());
                 return;
@@ -340,7 +365,7 @@ final class ReplicaStore implements SessionReplicas {
             ended.put(binding.session(), binding.node());
             return;
         }
-        SessionReplica replica = replicas.remove(binding.session());
+        SessionReplica replica = removeReplica(binding.session());
         if (replica != null && binding.waiting() && binding.node().equals(cluster.self())) {
             cluster.bus().loop().execute(() -> replica.rerouteUnacknowledged(router, binding.session()));
         }
@@ -351,7 +376,7 @@ final class ReplicaStore implements SessionReplicas {
         ended.forEach((session, host) -> {
             if (host.equals(node) && ended.remove(session, host)) {
                 cluster.bus().whenDrained(node, () -> {
-                    SessionReplica replica = replicas.remove(session);
+                    SessionReplica replica = removeReplica(session);
                     if (replica != null) {
                         cluster.bus().loop().execute(() -> replica.rerouteUnacknowledged(router, session));
                     }
@@ -366,6 +391,7 @@ final class ReplicaStore implements SessionReplicas {
             if (!closed) {
                 replicas.removeIf((session, replica) -> binding(replica, session) == null);
                 sources.keySet().removeIf(session -> !replicas.containsKey(session) && endpoints.get(session) == null);
+                outdated.removeIf(session -> !replicas.containsKey(session));
                 ended.keySet().removeIf(session -> !replicas.containsKey(session));
                 departures.keySet().removeIf(session -> !replicas.containsKey(session));
                 scheduleCleanup();
