@@ -91,7 +91,7 @@ final class Guarantee {
             }
             return hasInterruptedMove(client)
                     ? "interrupted move"
-                    : suffersDoubleFailure(client) ? "double failure" : null;
+                    : suffersDoubleFailure(client) || hasWaitedThroughTwoFailures(client, 0) ? "double failure" : null;
         }
         String sender = send.actor();
         String recipient = send.argument(0);
@@ -126,11 +126,13 @@ final class Guarantee {
                 && (isUnarchived ? isJustBeforeAFailure(send) : hasSendersNodeFailed(send))) {
             return "new session of the recipient";
         }
-        if (isLoss && isUnarchived && wasQueuedOnAFailingNode(send, recipient)) {
+        if (isLoss && hasWaitedThroughTwoFailures(recipient, send.micros())) {
             return "double failure";
         }
-        if (isDuplicate && recipient.equals(Workload.REMOTE_USER) && isFailingBetween(send, last)) {
-            return "fenced owner of a link";
+        if (isDuplicate
+                && (recipient.equals(Workload.REMOTE_USER) || sender.equals(Workload.REMOTE_USER))
+                && isFailingBetween(send, last)) {
+            return "fenced node of a link";
         }
         if (isLoss && hasAbandonedLogin(recipient)) {
             return "session without resumption";
@@ -204,10 +206,10 @@ final class Guarantee {
                         outage.isFailure() && outage.node().equals(send.node()) && outage.toMicros() > send.micros());
     }
 
-    /** Returns whether a second node has failed while stanzas were queued for the recipient's failover. */
-    private boolean wasQueuedOnAFailingNode(HistoryEvent send, String recipient) {
+    /** Returns whether a second node has failed while the session waited for its client, which it did until after this time. */
+    private boolean hasWaitedThroughTwoFailures(String recipient, long afterMicros) {
         return moves.stream()
-                .filter(move -> recipient.startsWith(move.user()) && move.wasWaiting() && move.micros() > send.micros())
+                .filter(move -> recipient.startsWith(move.user()) && move.wasWaiting() && move.micros() > afterMicros)
                 .anyMatch(move -> outages.stream()
                                 .filter(outage -> outage.isFailure()
                                         && outage.overlaps(
