@@ -45,6 +45,7 @@ final class SessionFailoverInRoomsTest extends ReplicatedClusterFixture {
         carol.chat(alice.jid, "1");
         alice.expectMessage("1");
         cluster.settle();
+        cluster.node(0).continuesWithoutStandby = true;
         cluster.node(0).dropsFrames = frame -> true;
         cluster.cutOff(cluster.node(0));
         carol.chat(alice.jid, "2");
@@ -98,6 +99,7 @@ final class SessionFailoverInRoomsTest extends ReplicatedClusterFixture {
         bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
         String id = enabled(alice);
         cluster.settle();
+        cluster.node(0).continuesWithoutStandby = true;
         cluster.node(0).dropsFrames = frame -> true;
         Message first = new Message(Message.Type.GROUPCHAT, Jid.of(ROOM), null, null, null, Peer.body("1"));
         alice.send(first);
@@ -149,6 +151,7 @@ final class SessionFailoverInRoomsTest extends ReplicatedClusterFixture {
         Peer carol = cluster.node(0).client("carol", "c");
         String id = enabled(alice);
         cluster.settle();
+        cluster.node(0).continuesWithoutStandby = true;
         cluster.node(0).dropsFrames = frame -> true;
         carol.chat(alice.jid, "1");
         alice.expectMessage("1");

@@ -61,6 +61,9 @@ abstract class TestNodeBus implements NodeBus {
     /** Whether frames for dead nodes are returned only by {@link #returnFramesNow}, including those sent after the loss. */
     volatile boolean returnsOnRequest;
 
+    /** Whether this node acts as if dropped frames were acknowledged, like one that has given up on its standby. */
+    volatile boolean continuesWithoutStandby;
+
     volatile boolean cutOff;
 
     volatile boolean congested;
@@ -245,6 +248,9 @@ abstract class TestNodeBus implements NodeBus {
         TestNodeBus target = other(node);
         if (dropsFrames.test(frame)) {
             frame.release();
+            if (continuesWithoutStandby) {
+                onArrival.run();
+            }
             return SendResult.SENT;
         }
         if (target.cutOff) {
