@@ -300,7 +300,10 @@ final class ReplicaStore implements SessionReplicas {
         // still has the object.
         if (endpoints.get(session) instanceof ClientSession local
                 && (!before.waiting() || cluster.self().equals(source))) {
-            fromLog.now(local.loop(), () -> local.lifecycle().whenRestored(() -> handOver(moveId, local, committed)));
+            fromLog.now(local.loop(), () -> {
+                ReplicaWriter.of(local).stopFollowingLog();
+                local.lifecycle().whenRestored(() -> handOver(moveId, local, committed));
+            });
         } else if (before.waiting() && source != null) {
             SessionReplica replica = replicas.get(session);
             if (replica != null) {

@@ -62,6 +62,7 @@ final class ReplicaWriter implements StreamManagementReplication {
     private long lastLogIndex;
     private int lastIndexInEntry;
 
+    private boolean followsLog = true;
     private boolean isDirty;
     private boolean isStateDirty;
 
@@ -272,8 +273,16 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     // The following methods support the migration of the session between nodes.
 
+    /** Called when the session moves on. If it is still being restored, its next node delivers the later log entries. */
+    void stopFollowingLog() {
+        followsLog = false;
+    }
+
     @Override
     public void bufferUntilRestored(UnacknowledgedQueue.SentStanza sent, StanzaOrigin origin) {
+        if (!followsLog && origin.logPosition().index() != 0) {
+            return;
+        }
         if (buffered == null) {
             buffered = new ArrayList<>();
         }

@@ -51,8 +51,13 @@ final class SessionMigration implements RemoteResumption {
      */
     private static final int IN_FLIGHT_GRACE_MILLIS = 150;
 
-    /** A session whose migration to this node is in progress. */
-    private record IncomingSession(ClientSession session, CompletableFuture<SessionReplica> replica) {}
+    /**
+     * A session whose migration to this node is in progress.
+     *
+     * @param arrived completes with its directory entry when this node has applied a move of the session to itself
+     */
+    private record IncomingSession(
+            ClientSession session, CompletableFuture<Binding> arrived, CompletableFuture<SessionReplica> replica) {}
 
     private final Sessions sessions;
     private final Cluster cluster;
@@ -142,13 +147,17 @@ final class SessionMigration implements RemoteResumption {
             Supplier<CompletionStage<Optional<Binding>>> move) {
         ClientSession session =
                 sessions.create(knownBinding.session(), jid(knownBinding), stream, SessionLifecycle.Phase.RESTORING);
-        IncomingSession now = new IncomingSession(session, new CompletableFuture<>());
+        IncomingSession now = new IncomingSession(session, new CompletableFuture<>(), new CompletableFuture<>());
         if (incoming.putIfAbsent(session.id(), now) != null) {
             return CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
         endpoints.setExpected(session.id(), true);
         CompletableFuture<ResumeResult> result = new CompletableFuture<>();
-        move.get()
+        // The move of an earlier attempt that had timed out may take effect first, and make this one fail.
+        CompletionStage<Optional<Binding>> requested = move.get();
+        requested
+                .handle((moved, failed) -> failed == null && moved.isPresent())
+                .thenCompose(hasMoved -> hasMoved || !now.arrived.isDone() ? requested : now.arrived.thenApply(Optional::of))
                 .thenCompose(moved -> moved.isEmpty()
                         ? CompletableFuture.completedFuture(null)
                         : now.replica.thenApply(replica -> (Runnable) () -> SessionReplicaConverter.restore(
@@ -268,6 +277,7 @@ final class SessionMigration implements RemoteResumption {
         IncomingSession now = incoming.get(after.session());
         if (now != null) {
             boolean isRecovered = endpoints.get(after.session()) != null;
+            now.arrived.complete(after);
             sessions.register(now.session);
             sessions.sessionContext().failover().releaseBuffered(after);
             fallback.guard(before, replicator.fetch(before.node(), after.session()))
