@@ -36,9 +36,13 @@ final class Guarantee {
     private final List<HistoryEvent> events;
     private final List<SimCluster.Move> moves;
     private final List<Faults.Outage> outages;
+    private final boolean haveCommitsTimedOut;
     private final Map<String, HistoryEvent> sends = new HashMap<>();
 
     Guarantee(List<HistoryEvent> events, List<SimCluster.Move> moves, List<Faults.Outage> outages) {
+        this.haveCommitsTimedOut = events.stream()
+                .anyMatch(event -> event.type() == EventType.BEGINS
+                        && event.argument(0).equals(Faults.Kind.TIMED_OUT_COMMITS.name()));
         this.events = events;
         this.moves = moves;
         this.outages = outages;
@@ -71,7 +75,10 @@ final class Guarantee {
     private boolean mayBeReturned(HistoryEvent returned) {
         HistoryEvent send = sends.get(returned.argument(1));
         boolean isCommitFailure = returned.argument(2).matches(".*(cluster|quorum).*");
+        // A node does not expect a session whose move has timed out, and may pass its stanzas back until they bounce.
+        boolean isLateMove = haveCommitsTimedOut && returned.argument(2).contains("cannot-be-reached");
         return isCommitFailure
+                || isLateMove
                 || Stream.of(send.actor(), send.argument(0))
                         .anyMatch(peer -> peer.equals(Workload.BRIDGE) || hasLostSession(peer))
                 || (send.argument(0).equals(Workload.ROOM) && hasLostSession(send.actor()));

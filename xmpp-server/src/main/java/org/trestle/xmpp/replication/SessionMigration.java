@@ -157,7 +157,8 @@ final class SessionMigration implements RemoteResumption {
         CompletionStage<Optional<Binding>> requested = move.get();
         requested
                 .handle((moved, failed) -> failed == null && moved.isPresent())
-                .thenCompose(hasMoved -> hasMoved || !now.arrived.isDone() ? requested : now.arrived.thenApply(Optional::of))
+                .thenCompose(
+                        hasMoved -> hasMoved || !now.arrived.isDone() ? requested : now.arrived.thenApply(Optional::of))
                 .thenCompose(moved -> moved.isEmpty()
                         ? CompletableFuture.completedFuture(null)
                         : now.replica.thenApply(replica -> (Runnable) () -> SessionReplicaConverter.restore(

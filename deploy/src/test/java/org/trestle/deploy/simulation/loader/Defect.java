@@ -15,7 +15,7 @@ public enum Defect {
     /** Invariant 2: a stanza is sent to the client before the standby has it. */
     DELIVERY_BEFORE_REPLICATION("No(Duplicates|Loss)Rule"),
     /** Invariant 3: a stanza is acknowledged before other nodes have it. */
-    ACKNOWLEDGEMENT_BEFORE_REPLICATION("NoLossRule|the handled count is wrong"),
+    ACKNOWLEDGEMENT_BEFORE_REPLICATION("NoLossRule|SessionSurvivalRule"),
     /** Invariant 4: sequence numbers are ignored. */
     NO_DUPLICATE_FILTER("NoDuplicatesRule"),
     /** Invariant 5: the frames in flight to a lost node are returned late, and stay behind newer stanzas. */

@@ -166,6 +166,9 @@ final class Client extends Peer {
     private void resumed(Element resumed) {
         history.record(name, node(), EventType.RESUMES, requestMicros);
         acknowledge(resumed);
+        if (resumptionId == null) {
+            return;
+        }
         while (!unacknowledged.isEmpty()) {
             unsent.addFirst(unacknowledged.removeLast());
         }
@@ -183,8 +186,9 @@ final class Client extends Peer {
     private void acknowledge(Element ack) {
         int handled = Integer.parseInt(ack.attribute("h"));
         if (handled < acknowledged || handled > acknowledged + unacknowledged.size()) {
-            world.fail("the handled count is wrong: " + name + " got " + handled + " after " + acknowledged + ", with "
-                    + unacknowledged.size() + " stanzas in flight");
+            // The session is unusable. The history rules report the new login, unless an exception applies.
+            forgetSession();
+            disconnect("wrong-handled-count", true);
             return;
         }
         for (; acknowledged < handled; acknowledged++) {
