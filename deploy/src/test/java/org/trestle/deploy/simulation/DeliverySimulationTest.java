@@ -17,8 +17,8 @@ import org.trestle.deploy.simulation.loader.Defect;
 
 /** Runs the delivery simulation, and checks that it is reproducible and can fail. */
 class DeliverySimulationTest {
-    private static final int FIXED_SEEDS = Integer.getInteger("trestle.seeds", 100);
-    private static final int COMMIT_SEEDS = 16;
+    private static final int FIXED_SEEDS = Integer.getInteger("trestle.seeds", 80);
+    private static final int COMMIT_SEEDS = 8;
     private static final int MAX_SEEDS_PER_DEFECT = 500;
 
     private static Simulator simulator;

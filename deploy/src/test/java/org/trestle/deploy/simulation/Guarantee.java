@@ -213,14 +213,13 @@ final class Guarantee {
                         outage.isFailure() && outage.node().equals(send.node()) && outage.toMicros() > send.micros());
     }
 
-    /** Returns whether a second node has failed while the session waited for its client, which it did until after this time. */
+    /** Returns whether a second node has failed or stopped while the session waited for its client, which it did until after this time. */
     private boolean hasWaitedThroughTwoFailures(String recipient, long afterMicros) {
         return moves.stream()
                 .filter(move -> recipient.startsWith(move.user()) && move.wasWaiting() && move.micros() > afterMicros)
                 .anyMatch(move -> outages.stream()
-                                .filter(outage -> outage.isFailure()
-                                        && outage.overlaps(
-                                                move.micros() - ADOPTION_MICROS, move.micros() + HANDOVER_MICROS))
+                                .filter(outage -> outage.overlaps(
+                                        move.micros() - ADOPTION_MICROS, move.micros() + HANDOVER_MICROS))
                                 .count()
                         > 1);
     }

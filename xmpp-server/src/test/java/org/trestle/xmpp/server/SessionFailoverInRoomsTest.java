@@ -1,11 +1,13 @@
 package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.trestle.xmpp.server.RoomClients.ROOM;
 
 import io.netty.channel.EventLoop;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
@@ -15,6 +17,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 import org.trestle.xmpp.xml.Element;
 
 /** Tests which room messages occupants receive when their sessions fail over to another node. */
@@ -204,6 +207,12 @@ final class SessionFailoverInRoomsTest extends ReplicatedClusterFixture {
         cluster.settle();
         assertEquals(0, bob.handled());
         bob.breakConnection();
-        resumed(bob, 1, bobs, 0, 1);
+        Peer fresh = new Peer(cluster.loop(), (BareJid) bob.jid.bare());
+        CompletableFuture<ResumeResult> attempt = bob.resuming(cluster.node(1), fresh, bobs, 0);
+        cluster.settle();
+        assertFalse(attempt.isDone(), "the count in <resumed/> would acknowledge the pending change");
+        cluster.log().lag(cluster.node(2).id, false);
+        ResumeResult result = attempt.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        assertEquals(1, ((ResumeResult.Resumed) result).handled());
     }
 }
