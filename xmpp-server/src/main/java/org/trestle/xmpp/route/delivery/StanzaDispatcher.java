@@ -111,8 +111,8 @@ public final class StanzaDispatcher {
     /** Delivers a stanza that another node has addressed to a specific endpoint. */
     public void deliverFromNode(@Nullable String endpoint, RecipientSelectionMode recipient, Envelope envelope) {
         Endpoint here = endpoint == null ? null : endpoints.get(endpoint);
-        // A session that has moved away stays registered until its state has been captured. Stanzas that are routed by
-        // their address already follow it then, and this stanza must not overtake them as part of that state.
+        // A session that has moved or is failing over stays registered until its state has been captured. Stanzas that
+        // are routed by their address are already forwarded or buffered then, and this one must not overtake them.
         boolean hasMoved = here instanceof ClientSession session && isServedElsewhere(session);
         if (here == null || hasMoved || !deliverLocally(here, recipient, envelope)) {
             handleMiss(endpoint == null ? "" : endpoint, here, recipient, envelope);
@@ -123,8 +123,7 @@ public final class StanzaDispatcher {
         FullJid jid = session.address();
         Binding now = directory.binding(jid.bareJid().toString(), jid.resource());
         return now != null
-                && !now.waiting()
-                && !isLocal(now.node())
+                && (now.waiting() || !isLocal(now.node()))
                 && now.session().equals(session.id());
     }
 
