@@ -14,7 +14,7 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.sim.LocalTables;
-import org.trestle.xmpp.server.TestCapabilities;
+import org.trestle.node.subsystem.Capability;
 
 /** The cluster membership of a {@link FakeNode}. Each operation only changes the status that the node reports. */
 abstract class FakeMembership implements Membership {
@@ -22,7 +22,7 @@ abstract class FakeMembership implements Membership {
     static final NodeId SECOND = new NodeId("2f00000000000002");
     static final NodeId GONE = new NodeId("4f00000000000004");
     static final NodeId THIRD = new NodeId("3f00000000000003");
-    final LocalTables tables = new LocalTables(TestCapabilities.TABLES);
+    final LocalTables tables = new LocalTables(Capability.catalogOf(Capabilities.declarations()));
     ClusterStatus status = TestClusterStatuses.alone();
     int level = 1;
 

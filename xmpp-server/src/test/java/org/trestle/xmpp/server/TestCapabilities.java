@@ -2,8 +2,6 @@ package org.trestle.xmpp.server;
 
 import java.util.List;
 import org.trestle.cluster.api.TableCatalog;
-import org.trestle.node.backup.schedule.BackupScheduleCapability;
-import org.trestle.node.diagnostics.alarms.notify.NotificationCapability;
 import org.trestle.node.edge.admin.EdgeCapability;
 import org.trestle.node.federation.FederationCapability;
 import org.trestle.node.jitsi.JitsiCapability;
@@ -24,7 +22,6 @@ import org.trestle.xmpp.feature.register.RegistrationCapability;
  */
 public final class TestCapabilities {
     public static final List<Capability> ALL = List.of(
-            NotificationCapability.DECLARATION,
             DevicesCapability.declaration(PushCapability::devices),
             RegistrationCapability.DECLARATION,
             ContactCapability.DECLARATION,
@@ -34,7 +31,6 @@ public final class TestCapabilities {
             CallsCapability.DECLARATION,
             TurnCapability.DECLARATION,
             FederationCapability.DECLARATION,
-            BackupScheduleCapability.DECLARATION,
             EdgeCapability.DECLARATION,
             UploadCapability.DECLARATION,
             SocksCapability.DECLARATION);
