@@ -23,7 +23,7 @@ import org.trestle.node.shell.Utf8Input;
  * Reloads certificates when their files change, and once a day. The daily run regenerates a self-signed certificate
  * before it expires, and reminds the operator to renew any other certificate.
  */
-final class CertificateReloader implements AutoCloseable {
+public final class CertificateReloader implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(CertificateReloader.class);
 
     private final List<NodeConfig.Tls> configured;
@@ -43,7 +43,7 @@ final class CertificateReloader implements AutoCloseable {
      * Creates a reloader that calls {@code renew} to reload all certificates. The call runs on the thread of
      * {@link LocalNodeSettingsManager}.
      */
-    CertificateReloader(
+    public CertificateReloader(
             List<NodeConfig.Tls> configured, LocalNodeSettingsManager changes, Runnable renew, MeterRegistry registry) {
         this.monitor = new BackgroundTaskHealth("certificate-file-watch", registry);
         this.configured = configured;
@@ -52,7 +52,7 @@ final class CertificateReloader implements AutoCloseable {
         this.watch = new FileChangeDetector(this::files);
     }
 
-    void start() {
+    public void start() {
         long interval = FileChangeDetector.POLL_INTERVAL.toMillis();
         thread.scheduleWithFixedDelay(this::poll, interval, interval, TimeUnit.MILLISECONDS);
         thread.scheduleWithFixedDelay(() -> changes.submit(renew), 1, 1, TimeUnit.DAYS);
@@ -70,7 +70,7 @@ final class CertificateReloader implements AutoCloseable {
     }
 
     /** Reloads the certificates even if no file has changed. Thread-safe. */
-    void reloadNow() {
+    public void reloadNow() {
         changes.submit(() -> {
             renew.run();
             log.info("certificate files reloaded");

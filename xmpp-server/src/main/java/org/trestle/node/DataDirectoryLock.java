@@ -14,7 +14,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import org.jspecify.annotations.Nullable;
 
 /** An exclusive lock on the data directory. Two nodes in one directory would corrupt each other's log. */
-final class DataDirectoryLock implements AutoCloseable {
+public final class DataDirectoryLock implements AutoCloseable {
     private static final String LOCK = "lock";
 
     private final Path path;
@@ -26,7 +26,7 @@ final class DataDirectoryLock implements AutoCloseable {
     }
 
     /** Locks the directory. If it does not exist, it is created with access for its owner only. */
-    static DataDirectoryLock acquire(Path path) throws StartException {
+    public static DataDirectoryLock acquire(Path path) throws StartException {
         try {
             if (!Files.isDirectory(path)) {
                 Files.createDirectories(
@@ -74,7 +74,7 @@ final class DataDirectoryLock implements AutoCloseable {
         return text.isEmpty() ? "" : " (process " + text + ")";
     }
 
-    Path path() {
+    public Path path() {
         return path;
     }
 

@@ -10,7 +10,7 @@ import org.trestle.node.shell.ConsoleClient;
 import org.trestle.node.shell.NodeStartCommandHint;
 
 /** Keeps root from creating files that the node's own user cannot open, and explains such files if they exist. */
-final class DataDirectoryOwnership {
+public final class DataDirectoryOwnership {
     private static final String ROOT = "root";
 
     private DataDirectoryOwnership() {}
@@ -24,7 +24,7 @@ final class DataDirectoryOwnership {
      * @param user the current user
      * @param runCommand the command line that started the node
      */
-    static void requireOwner(Path data, String user, InstallationEnvironment installation, String runCommand)
+    public static void requireOwner(Path data, String user, InstallationEnvironment installation, String runCommand)
             throws StartException {
         if (!user.equals(ROOT) || installation.isContainer() || !Files.isDirectory(data)) {
             return;
@@ -53,7 +53,7 @@ final class DataDirectoryOwnership {
      * Returns the error message for a failed node start. If the start failed because access to a file was denied, the
      * message explains why and how to fix it.
      */
-    static String explain(StartException failed, Path data, String user) {
+    public static String explain(StartException failed, Path data, String user) {
         String message = String.valueOf(failed.getMessage());
         String denied = deniedFile(failed);
         if (denied == null) {

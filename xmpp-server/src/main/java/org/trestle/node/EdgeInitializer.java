@@ -27,9 +27,9 @@ import org.trestle.node.turn.RelayAddressPlan;
  * Implements {@code trestle edge init}: it creates the configuration file and the key of an edge proxy, and issues the
  * token with which the cluster enrolls that edge.
  */
-final class EdgeInitializer {
+public final class EdgeInitializer {
     /** The configuration option that each command-line option sets. */
-    static final Map<String, String> OPTIONS = Map.of(
+    public static final Map<String, String> OPTIONS = Map.of(
             "--inner", "edge.inner",
             "--outer", "edge.outer",
             "--public-address", "edge.public-address",
@@ -39,7 +39,7 @@ final class EdgeInitializer {
     private EdgeInitializer() {}
 
     /** Returns the instructions for the operator. */
-    static String initialize(Path file, Map<String, String> given, boolean reset)
+    public static String initialize(Path file, Map<String, String> given, boolean reset)
             throws ConfigurationException, ConsoleException, IOException {
         EdgeOptions options = configuration(file, given);
         EdgeConfig config = options.edge();

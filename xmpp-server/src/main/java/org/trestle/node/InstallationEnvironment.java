@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
  * @param home the directory of the distribution; null if the launcher was not used
  * @param cgroup the content of {@code /proc/self/cgroup}
  */
-record InstallationEnvironment(
+public record InstallationEnvironment(
         @Nullable String home, Map<String, String> environment, long pid, String cgroup, boolean isPodman) {
     private static final String PACKAGE_HOME = "/usr/lib/trestle";
     private static final Pattern SYSTEM_SERVICE = Pattern.compile("(?m)/system\\.slice/(?:.*/)?([^/]+)\\.service$");
 
-    static InstallationEnvironment current() {
+    public static InstallationEnvironment current() {
         String cgroup;
         try {
             cgroup = Files.readString(Path.of("/proc/self/cgroup"));
@@ -47,7 +47,7 @@ record InstallationEnvironment(
      * Returns the shell command that starts this node. Kubernetes restarts nodes itself, so there the result is a
      * command that shows the state of the pod.
      */
-    String startCommand(@Nullable Path config, @Nullable Path data) {
+    public String startCommand(@Nullable Path config, @Nullable Path data) {
         if (isContainer()) {
             return environment.containsKey("KUBERNETES_SERVICE_HOST")
                     ? "kubectl describe pod " + environment.getOrDefault("HOSTNAME", "<pod>")
@@ -61,7 +61,7 @@ record InstallationEnvironment(
     }
 
     /** Returns the command that runs the node in the foreground, from any working directory. */
-    String runCommand(@Nullable Path config, @Nullable Path data) {
+    public String runCommand(@Nullable Path config, @Nullable Path data) {
         return (home == null || isPackage() ? "trestle" : quoted(Path.of(home, "bin", "trestle"))) + " run"
                 + (config == null ? "" : " --config " + quoted(config))
                 + (data == null ? "" : " --node " + quoted(data));

@@ -11,10 +11,10 @@ import java.util.Properties;
 import java.util.TreeMap;
 
 /** Gives every meter its help text from {@code metrics.properties} or from its capability. */
-final class MetricDescriptions implements MeterFilter {
+public final class MetricDescriptions implements MeterFilter {
     private final Map<String, String> descriptions = new TreeMap<>();
 
-    MetricDescriptions(Map<String, String> ofCapabilities) throws IOException {
+    public MetricDescriptions(Map<String, String> ofCapabilities) throws IOException {
         descriptions.putAll(ofCapabilities);
         Properties file = new Properties();
         try (InputStream in =
@@ -25,7 +25,7 @@ final class MetricDescriptions implements MeterFilter {
     }
 
     /** Returns the help texts by meter name, in alphabetical order. */
-    Map<String, String> all() {
+    public Map<String, String> all() {
         return descriptions;
     }
 

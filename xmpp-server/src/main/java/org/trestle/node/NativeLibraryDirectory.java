@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * Chooses where libraries unpack their native code (sockets, BoringSSL, ICMP errors). This is the temporary directory,
  * unless that is mounted noexec, as on hardened hosts. Must run before the first native library is loaded.
  */
-final class NativeLibraryDirectory {
+public final class NativeLibraryDirectory {
     /**
      * The system property that names the directory into which Netty unpacks native libraries. JNA is configured with
      * the same directory.
@@ -32,7 +32,7 @@ final class NativeLibraryDirectory {
      *
      * @param data the data directory of the node or of the standalone relay
      */
-    static void choose(Path data) {
+    public static void choose(Path data) {
         if (System.getProperty(PROPERTY) != null) {
             return;
         }

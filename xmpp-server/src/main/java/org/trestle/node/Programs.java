@@ -16,16 +16,16 @@ import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.shell.Utf8Input;
 
 /** The parts that all entry points share: arguments, standard streams and the exit code. */
-final class Programs {
+public final class Programs {
     private static final Logger log = LoggerFactory.getLogger(Programs.class);
 
     private Programs() {}
 
     /** The parsed command line. */
-    record Arguments(@Nullable Path config, @Nullable Path data) {
+    public record Arguments(@Nullable Path config, @Nullable Path data) {
 
         /** Parses the options; {@code usage} is appended to error messages. */
-        static Arguments of(List<String> words, String usage) throws ConfigurationException {
+        public static Arguments of(List<String> words, String usage) throws ConfigurationException {
             Path config = null;
             Path data = null;
             for (int i = 0; i < words.size(); i++) {
@@ -54,7 +54,7 @@ final class Programs {
      * Runs the program and returns its exit code, or 1 after an unexpected exception. The exception is caught so that
      * the caller can exit; the other threads would otherwise keep a broken process alive.
      */
-    static int runOrFail(IntSupplier program) {
+    public static int runOrFail(IntSupplier program) {
         try {
             return program.getAsInt();
         } catch (RuntimeException | Error internalError) {
@@ -64,7 +64,7 @@ final class Programs {
     }
 
     /** Returns the command-line arguments, decoded independently of the locale. */
-    static List<String> decodeArguments(String[] words) {
+    public static List<String> decodeArguments(String[] words) {
         try {
             return Utf8Input.words(words);
         } catch (IOException exception) {
@@ -72,12 +72,12 @@ final class Programs {
         }
     }
 
-    static PrintStream utf8(FileDescriptor stream) {
+    public static PrintStream utf8(FileDescriptor stream) {
         return new PrintStream(new FileOutputStream(stream), true, StandardCharsets.UTF_8);
     }
 
     /** Converts a file name to a path that the node and its libraries can open. */
-    static Path path(String name) throws ConfigurationException {
+    public static Path path(String name) throws ConfigurationException {
         try {
             return Path.of(name);
         } catch (InvalidPathException lost) {

@@ -6,14 +6,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The parts of a node that have started, so that they can be stopped in reverse order. */
-final class ReverseOrderCloser implements AutoCloseable {
+public final class ReverseOrderCloser implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ReverseOrderCloser.class);
 
     private final Deque<Step> steps = new ArrayDeque<>();
 
     private record Step(String name, AutoCloseable stop) {}
 
-    void add(String name, AutoCloseable stop) {
+    public void add(String name, AutoCloseable stop) {
         steps.push(new Step(name, stop));
     }
 

@@ -7,11 +7,11 @@ import java.nio.file.attribute.PosixFilePermission;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the permissions of a configuration file that contains passwords. */
-final class SecretFileCheck {
+public final class SecretFileCheck {
     private SecretFileCheck() {}
 
     /** Returns a warning for the operator if {@code file} is world-readable, and otherwise null. */
-    static @Nullable String warning(Path file) {
+    public static @Nullable String warning(Path file) {
         return warning(file, System.getProperty("user.name"));
     }
 
@@ -19,7 +19,7 @@ final class SecretFileCheck {
      * Returns a warning if {@code file} is world-readable, and otherwise null. The warning suggests a command that
      * keeps the file readable for {@code user}, the user of this process.
      */
-    static @Nullable String warning(Path file, String user) {
+    public static @Nullable String warning(Path file, String user) {
         boolean own;
         try {
             if (!Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ)) {

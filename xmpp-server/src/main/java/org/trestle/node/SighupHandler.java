@@ -13,13 +13,13 @@ import org.slf4j.LoggerFactory;
  * Handles SIGHUP by reloading files that may have changed and reopening the log files. certbot, logrotate and
  * {@code systemctl reload} send this signal.
  */
-final class SighupHandler {
+public final class SighupHandler {
     private static final Logger log = LoggerFactory.getLogger(SighupHandler.class);
 
     private SighupHandler() {}
 
     /** Runs {@code task} on a JVM thread at each signal. Without a handler, the signal would terminate the process. */
-    static void install(Runnable task) {
+    public static void install(Runnable task) {
         InvocationHandler handler = (proxy, method, arguments) -> {
             if (method.getName().equals("handle")) {
                 reopen();

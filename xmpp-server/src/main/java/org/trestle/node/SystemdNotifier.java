@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
  * commands are accepted, and fails if startup fails. This runs {@code systemd-notify}, because Java cannot write to a
  * Unix datagram socket.
  */
-final class SystemdNotifier {
+public final class SystemdNotifier {
     private static final Logger log = LoggerFactory.getLogger(SystemdNotifier.class);
 
     /** The exit code for a configuration error, as defined in sysexits.h. */
@@ -21,11 +21,11 @@ final class SystemdNotifier {
      * Returns the exit code for an invalid configuration: 1 by default, or 78 (EX_CONFIG) if the systemd unit sets
      * {@code TRESTLE_EX_CONFIG=1}. The distinct code lets systemd avoid useless restarts.
      */
-    static int configurationExitCode() {
+    public static int configurationExitCode() {
         return "1".equals(System.getenv("TRESTLE_EX_CONFIG")) ? EX_CONFIG : 1;
     }
 
-    static void ready() {
+    public static void ready() {
         if (System.getenv("NOTIFY_SOCKET") == null) {
             return;
         }

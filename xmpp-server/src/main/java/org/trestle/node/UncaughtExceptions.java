@@ -10,12 +10,12 @@ import org.trestle.cluster.budget.BackgroundTaskHealth;
  * restarted. Without this handler, the JVM would print the exception to standard error, bypassing the log and its rate
  * limit.
  */
-final class UncaughtExceptions implements AutoCloseable {
+public final class UncaughtExceptions implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(UncaughtExceptions.class);
 
     private final Thread.@Nullable UncaughtExceptionHandler previous = Thread.getDefaultUncaughtExceptionHandler();
 
-    UncaughtExceptions(BackgroundTaskHealth monitor) {
+    public UncaughtExceptions(BackgroundTaskHealth monitor) {
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
             LOG.error("internal error in thread {}", thread.getName(), failure);
             monitor.failed(failure);

@@ -17,11 +17,11 @@ import org.xbill.DNS.Type;
  * @param aliased whether the name is an alias (CNAME)
  * @param seconds how long the reply may be cached
  */
-record DnsReply(
+public record DnsReply(
         InetSocketAddress server, Kind kind, List<Record> records, boolean aliased, long seconds, String describe) {
 
     /** The kinds of reply. */
-    enum Kind {
+    public enum Kind {
         FOUND,
         /** The name does not exist or has no record of this type. */
         NOTHING,
@@ -57,18 +57,18 @@ record DnsReply(
         return new DnsReply(server, Kind.SILENT, List.of(), false, 0, "no answer");
     }
 
-    boolean answered() {
+    public boolean answered() {
         return kind == Kind.FOUND || kind == Kind.NOTHING;
     }
 
     /** Formats a name without its trailing dot. */
-    static String describe(Object name) {
+    public static String describe(Object name) {
         String text = name.toString();
         return text.length() > 1 && text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
     }
 
     /** Parses a name as absolute, whether or not it ends in a dot. */
-    static Name name(String text) {
+    public static Name name(String text) {
         return Name.fromConstantString(text.endsWith(".") ? text : text + ".");
     }
 }

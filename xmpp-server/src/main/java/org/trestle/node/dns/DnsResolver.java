@@ -63,7 +63,7 @@ public final class DnsResolver {
     }
 
     /** @param clientFactory creates the client that queries a server */
-    DnsResolver(
+    public DnsResolver(
             Supplier<LocalDnsSettings> state,
             Supplier<List<InetSocketAddress>> hostResolvers,
             Function<InetSocketAddress, org.xbill.DNS.Resolver> clientFactory) {
@@ -105,12 +105,12 @@ public final class DnsResolver {
                 : file.servers();
     }
 
-    List<InetSocketAddress> systemResolvers() {
+    public List<InetSocketAddress> systemResolvers() {
         return hostResolvers.get();
     }
 
     /** Returns the servers to query for this name. */
-    List<InetSocketAddress> servers(Name name) {
+    public List<InetSocketAddress> servers(Name name) {
         List<LocalDnsSettings.Zone> around = state.get().zones().stream()
                 .filter(zone -> name.subdomain(DnsReply.name(zone.domain())))
                 .sorted(Comparator.comparing((LocalDnsSettings.Zone zone) ->
@@ -133,7 +133,7 @@ public final class DnsResolver {
     }
 
     /** Returns the records of this name and type that the operator has configured locally on this node. */
-    List<Record> localRecords(Name name, int type) {
+    public List<Record> localRecords(Name name, int type) {
         return state.get().records().stream()
                 .map(ZoneRecordFormat::parseStored)
                 .filter(record -> record.getType() == type && record.getName().equals(name))
@@ -141,7 +141,7 @@ public final class DnsResolver {
     }
 
     /** Queries one server and bypasses the cache. The stage never fails; a timeout also produces a reply. */
-    CompletionStage<DnsReply> query(InetSocketAddress server, Name name, int type) {
+    public CompletionStage<DnsReply> query(InetSocketAddress server, Name name, int type) {
         Message queryMessage = Message.newQuery(Record.newRecord(name, type, DClass.IN));
         return clientFactory
                 .apply(server)
@@ -153,7 +153,7 @@ public final class DnsResolver {
     /**
      * Resolves a name. Fails with a dnsjava {@code LookupFailedException} if there is no record or no usable answer.
      */
-    CompletionStage<List<Record>> lookup(Name name, int type) {
+    public CompletionStage<List<Record>> lookup(Name name, int type) {
         List<Record> localRecords = localRecords(name, type);
         if (!localRecords.isEmpty()) {
             return CompletableFuture.completedFuture(localRecords);
@@ -214,12 +214,12 @@ public final class DnsResolver {
         }
     }
 
-    static InetAddress address(Record record) {
+    public static InetAddress address(Record record) {
         return record instanceof ARecord ipv4 ? ipv4.getAddress() : ((AAAARecord) record).getAddress();
     }
 
     /** Clears the cache. */
-    void flush() {
+    public void flush() {
         cache.clearCache();
     }
 }

@@ -10,14 +10,14 @@ import org.trestle.node.shell.ConsoleException;
 /**
  * Parses and formats the address of a resolver: {@code 10.0.0.53}, {@code 10.0.0.53:5353} or {@code [fd00::53]:5353}.
  */
-final class ResolverAddress {
+public final class ResolverAddress {
     private static final int DEFAULT_PORT = 53;
     private static final int MAX_PORT = 65_535;
     private static final Pattern WITH_PORT = Pattern.compile("(?:\\[([^]]+)]|([^:]+)):(\\d{1,5})");
 
     private ResolverAddress() {}
 
-    static InetSocketAddress of(String text) throws ConsoleException {
+    public static InetSocketAddress of(String text) throws ConsoleException {
         Matcher matcher = WITH_PORT.matcher(text);
         boolean hasPort = matcher.matches();
         String host = !hasPort ? text : matcher.group(1) == null ? matcher.group(2) : matcher.group(1);
@@ -30,7 +30,7 @@ final class ResolverAddress {
         return new InetSocketAddress(address, port);
     }
 
-    static String format(InetSocketAddress server) {
+    public static String format(InetSocketAddress server) {
         String host = server.getAddress().getHostAddress();
         if (server.getPort() == DEFAULT_PORT) {
             return host;

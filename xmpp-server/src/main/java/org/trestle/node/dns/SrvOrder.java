@@ -11,10 +11,10 @@ import org.xbill.DNS.SRVRecord;
  * Sorts SRV targets in the order in which clients try them (RFC 2782): by priority, and within a priority by weighted
  * random selection.
  */
-final class SrvOrder {
+public final class SrvOrder {
     private SrvOrder() {}
 
-    static List<SRVRecord> of(List<SRVRecord> records, RandomGenerator random) {
+    public static List<SRVRecord> of(List<SRVRecord> records, RandomGenerator random) {
         TreeMap<Integer, List<SRVRecord>> byPriority = new TreeMap<>();
         records.forEach(record -> byPriority
                 .computeIfAbsent(record.getPriority(), priority -> new ArrayList<>())

@@ -9,13 +9,13 @@ import org.xbill.DNS.Name;
 import org.xbill.DNS.Record;
 
 /** Parses and formats one record in zone file syntax, such as {@code xmpp1.example.com. 300 IN A 10.0.0.1}. */
-final class ZoneRecordFormat {
+public final class ZoneRecordFormat {
     private static final long DEFAULT_TTL_SECONDS = 300;
 
     private ZoneRecordFormat() {}
 
     /** Parses a record that an operator has entered. */
-    static Record of(String text) throws ConsoleException {
+    public static Record of(String text) throws ConsoleException {
         String example = ", such as: xmpp1.example.com. IN A 10.0.0.1";
         if (text.lines().count() != 1 || text.startsWith("$")) {
             throw new ConsoleException("this is not one record" + example);
@@ -35,7 +35,7 @@ final class ZoneRecordFormat {
     }
 
     /** Parses a stored record that has already been validated. */
-    static Record parseStored(String text) {
+    public static Record parseStored(String text) {
         try {
             return java.util.Objects.requireNonNull(read(text));
         } catch (IOException damaged) {
@@ -54,7 +54,7 @@ final class ZoneRecordFormat {
     }
 
     /** Returns the canonical form in which records are stored and compared. */
-    static String format(Record record) {
+    public static String format(Record record) {
         return record.toString().replace('\t', ' ').replaceAll(" +", " ");
     }
 }

@@ -73,7 +73,7 @@ public record CertificateChain(List<X509Certificate> certificates, boolean incom
         }
     }
 
-    static boolean isValid(X509Certificate certificate, Instant now) {
+    public static boolean isValid(X509Certificate certificate, Instant now) {
         return !now.isBefore(certificate.getNotBefore().toInstant())
                 && !now.isAfter(certificate.getNotAfter().toInstant());
     }

@@ -16,13 +16,13 @@ import org.trestle.node.shell.Utf8Input;
  * The current content of the key file, certificate file and optional CA bundle that an operator passed to an install
  * command.
  */
-record CertificateSourceFiles(List<PkiFile> files) {
+public record CertificateSourceFiles(List<PkiFile> files) {
 
     /**
      * Returns the paths of the key and certificate files, so that the node can watch them for renewals. Warns the
      * operator if this node cannot read one of them.
      */
-    static List<String> sources(ConsoleRequest request, List<PkiFile> files) {
+    public static List<String> sources(ConsoleRequest request, List<PkiFile> files) {
         List<String> sources = new ArrayList<>();
         for (PkiFile file : files) {
             String path = file.path();
@@ -52,11 +52,11 @@ record CertificateSourceFiles(List<PkiFile> files) {
      * Returns whether all source files still exist, as far as this user can tell. Operators often delete them after
      * installation.
      */
-    static boolean allExist(List<String> sources) {
+    public static boolean allExist(List<String> sources) {
         return !sources.isEmpty() && sources.stream().noneMatch(source -> Files.notExists(Utf8Input.path(source)));
     }
 
-    static CertificateSourceFiles read(List<String> sources) throws PkiException {
+    public static CertificateSourceFiles read(List<String> sources) throws PkiException {
         List<PkiFile> files = new ArrayList<>();
         for (String source : sources) {
             files.add(PkiFile.of(Utf8Input.path(source)));
@@ -65,7 +65,7 @@ record CertificateSourceFiles(List<PkiFile> files) {
     }
 
     /** Builds the server's key and certificate chain from these files. Error messages contain the files' full paths. */
-    ServerIdentity identity(Instant now) throws PkiException {
+    public ServerIdentity identity(Instant now) throws PkiException {
         return TlsIdentityFileReader.read(files.get(0), files.get(1), files.size() > 2 ? files.get(2) : null, now);
     }
 
@@ -73,7 +73,8 @@ record CertificateSourceFiles(List<PkiFile> files) {
         return PkiDirectory.folder(named(installed)).equals(installed.folder());
     }
 
-    LocalNodeSettings.Certificate install(PkiDirectory area, LocalNodeSettings.Certificate before) throws PkiException {
+    public LocalNodeSettings.Certificate install(PkiDirectory area, LocalNodeSettings.Certificate before)
+            throws PkiException {
         return new LocalNodeSettings.Certificate(
                 before.key(), before.certificate(), before.bundle(), area.install(named(before)), before.sources());
     }

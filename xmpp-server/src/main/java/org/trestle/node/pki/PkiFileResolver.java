@@ -26,7 +26,7 @@ public final class PkiFileResolver {
     }
 
     /** Returns the node's {@code pki} directory. */
-    PkiDirectory area() {
+    public PkiDirectory area() {
         return area;
     }
 
@@ -56,14 +56,14 @@ public final class PkiFileResolver {
     }
 
     /** Returns the names of all files on the node. */
-    List<String> names() throws PkiException {
+    public List<String> names() throws PkiException {
         TreeSet<String> names = new TreeSet<>(area.list());
         names.addAll(installed().keySet());
         return List.copyOf(names);
     }
 
     @Nullable
-    PkiFile onNode(String name) throws PkiException {
+    public PkiFile onNode(String name) throws PkiException {
         return area.has(name)
                 ? new PkiFile(name, area.read(name), area.path(name).toString())
                 : installed().get(name);

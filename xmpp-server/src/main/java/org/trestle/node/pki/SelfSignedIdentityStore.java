@@ -41,7 +41,7 @@ public final class SelfSignedIdentityStore {
      * @param more additional names to include if a new certificate is created. An existing certificate that lacks them
      *     is kept, because some clients pin its fingerprint.
      */
-    ServerIdentity identity(List<String> names, List<String> more, Instant now) throws PkiException {
+    public ServerIdentity identity(List<String> names, List<String> more, Instant now) throws PkiException {
         Path key = directory.resolve("self.key");
         Path certificate = directory.resolve("self.crt");
         if (Files.exists(key) && Files.exists(certificate)) {

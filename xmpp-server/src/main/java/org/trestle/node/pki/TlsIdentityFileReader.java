@@ -61,7 +61,7 @@ public final class TlsIdentityFileReader {
     }
 
     /** Returns the certificates that match the key. Fails if there are none. */
-    static List<X509CertificateHolder> ofKey(PkiFile key, PkiFile certificate, @Nullable PkiFile bundle)
+    public static List<X509CertificateHolder> ofKey(PkiFile key, PkiFile certificate, @Nullable PkiFile bundle)
             throws PkiException {
         PrivateKeyInfo secret = key.key();
         List<X509CertificateHolder> all = new ArrayList<>(certificate.certificates());

@@ -130,7 +130,7 @@ public final class TlsIdentityProvider {
      * Creates the problem report for a renewed certificate that is unusable. The previous certificate, {@code present},
      * remains in use.
      */
-    static CertificateProblem notRenewed(String owner, String about, ServerIdentity present, String reason) {
+    public static CertificateProblem notRenewed(String owner, String about, ServerIdentity present, String reason) {
         return new CertificateProblem(
                 CertificateProblem.Kind.NOT_RENEWED,
                 about,

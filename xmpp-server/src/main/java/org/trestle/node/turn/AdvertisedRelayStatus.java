@@ -61,7 +61,7 @@ public record AdvertisedRelayStatus(
      *
      * @param shared whether the client uses a shared port, which may be the only port that its firewall allows
      */
-    int portFor(Transport transport, boolean shared) {
+    public int portFor(Transport transport, boolean shared) {
         boolean usesSharedPort = shared && sharedPort != 0;
         return switch (transport) {
             case UDP -> port;

@@ -182,7 +182,7 @@ public final class EmbeddedTurnRelay {
     }
 
     /** Sets the routes on which this relay reaches the cluster's other relays without crossing a NAT. */
-    void setRoutesToOthers(List<NatBypassRoute> routes) {
+    public void setRoutesToOthers(List<NatBypassRoute> routes) {
         if (!routes.equals(routesToOthers)) {
             routesToOthers = List.copyOf(routes);
             applyRoutes();
@@ -225,7 +225,7 @@ public final class EmbeddedTurnRelay {
         return load(quotas.total(), quotas.maxAllocations(), ports.inUse(), ports.size());
     }
 
-    static int load(int allocations, int maxAllocations, int ports, int maxPorts) {
+    public static int load(int allocations, int maxAllocations, int ports, int maxPorts) {
         long used = Math.max(100L * allocations / Math.max(1, maxAllocations), 100L * ports / Math.max(1, maxPorts));
         return (int) Math.min(100, used);
     }
@@ -243,7 +243,7 @@ public final class EmbeddedTurnRelay {
         return server.connections();
     }
 
-    long bufferedBytes() {
+    public long bufferedBytes() {
         return server.bufferedBytes();
     }
 

@@ -21,13 +21,13 @@ import org.trestle.turn.stun.TransportAddress;
  * two relays use them only if both are bound to the address that their node uses for cluster traffic, which the other nodes
  * are known to reach.
  */
-final class NatBypassRoutePlanner {
+public final class NatBypassRoutePlanner {
     private static final Logger log = LoggerFactory.getLogger(NatBypassRoutePlanner.class);
 
     private NatBypassRoutePlanner() {}
 
     /** Resolves the host at which the other nodes reach this node. Blocking. */
-    static Set<InetAddress> resolve(String clusterHost) {
+    public static Set<InetAddress> resolve(String clusterHost) {
         try {
             return Set.copyOf(List.of(InetAddress.getAllByName(clusterHost)));
         } catch (UnknownHostException unresolved) {
@@ -43,7 +43,7 @@ final class NatBypassRoutePlanner {
      * Returns the local address at which the cluster's other relays reach this relay without crossing a NAT. Returns an
      * empty string unless the relay is bound to the address that its node uses for cluster traffic.
      */
-    static String directHost(RelayAddressPlan plan, Set<InetAddress> clusterAddresses) {
+    public static String directHost(RelayAddressPlan plan, Set<InetAddress> clusterAddresses) {
         InetAddress bound = bound(plan);
         return bound != null && clusterAddresses.contains(bound) ? NetUtil.toAddressString(bound) : "";
     }
@@ -64,7 +64,7 @@ final class NatBypassRoutePlanner {
      * announce their private address ({@code directHost}), because the receiver has to map the sender's private address
      * back to its public one.
      */
-    static List<NatBypassRoute> toOthers(AdvertisedRelayStatus self, List<AdvertisedRelayStatus> relays) {
+    public static List<NatBypassRoute> toOthers(AdvertisedRelayStatus self, List<AdvertisedRelayStatus> relays) {
         List<NatBypassRoute> routes = new ArrayList<>();
         if (!self.directHost().isEmpty()) {
             for (AdvertisedRelayStatus relay : relays) {

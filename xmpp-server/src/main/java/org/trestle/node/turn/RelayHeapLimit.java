@@ -26,7 +26,7 @@ public final class RelayHeapLimit {
     private RelayHeapLimit() {}
 
     /** Returns the configured limits, reduced to what the memory of this process allows. */
-    static NetLimits limits(TurnConfig config) {
+    public static NetLimits limits(TurnConfig config) {
         long heap = NodeMemory.heapPercent(100);
         int connections = (int) Math.min(config.limits().connections(), heap / HEAP_BYTES_PER_CONNECTION);
         return NetLimits.DEFAULTS

@@ -7,7 +7,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
 /** A UDP proxy between one client and a relay that drops Data indications to the client. */
-final class DataDroppingProxy implements AutoCloseable {
+public final class DataDroppingProxy implements AutoCloseable {
     private static final int DATA_INDICATION = 0x0017;
 
     private final InetSocketAddress relay;
@@ -15,7 +15,7 @@ final class DataDroppingProxy implements AutoCloseable {
     private final DatagramSocket back = new DatagramSocket(0, InetAddress.getLoopbackAddress());
     private volatile InetSocketAddress client;
 
-    DataDroppingProxy(InetSocketAddress relay) throws IOException {
+    public DataDroppingProxy(InetSocketAddress relay) throws IOException {
         this.relay = relay;
         this.client = relay;
         start("to-relay", this::toRelay);
@@ -28,7 +28,7 @@ final class DataDroppingProxy implements AutoCloseable {
         thread.start();
     }
 
-    InetSocketAddress address() {
+    public InetSocketAddress address() {
         return (InetSocketAddress) front.getLocalSocketAddress();
     }
 

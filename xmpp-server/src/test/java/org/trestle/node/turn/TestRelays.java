@@ -5,7 +5,7 @@ import org.trestle.node.turn.TurnConfig.PortRange;
 
 /** Creates relay announcements for tests. */
 public final class TestRelays {
-    static final PortRange PORTS = new PortRange(24000, 29999);
+    public static final PortRange PORTS = new PortRange(24000, 29999);
 
     private TestRelays() {}
 

@@ -57,7 +57,7 @@ public record Seat(String nickname, String grant, Role role, boolean muted, long
                 .build();
     }
 
-    void write(DataOutputStream out) throws IOException {
+    public void write(DataOutputStream out) throws IOException {
         out.writeUTF(nickname);
         out.writeUTF(grant);
         out.writeUTF(role.name());
@@ -65,7 +65,7 @@ public record Seat(String nickname, String grant, Role role, boolean muted, long
         out.writeLong(hand);
     }
 
-    static Seat read(DataInputStream in) throws IOException {
+    public static Seat read(DataInputStream in) throws IOException {
         return new Seat(in.readUTF(), in.readUTF(), Role.valueOf(in.readUTF()), in.readBoolean(), in.readLong());
     }
 }
