@@ -88,7 +88,7 @@
     </file>
     <!-- This copy is only documentation. The node reads its defaults from the jar, so editing the copy has no effect. -->
     <file>
-      <source>../xmpp-server/src/main/resources/reference.conf</source>
+      <source>../xmpp-server/runtime/src/main/resources/reference.conf</source>
       <outputDirectory>conf</outputDirectory>
       <fileMode>0644</fileMode>
     </file>

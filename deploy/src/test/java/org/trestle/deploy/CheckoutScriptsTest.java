@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.shell.BuildInfo;
+import org.trestle.runtime.shell.BuildInfo;
 
 /** Runs the scripts that inspect the Git checkout, {@code .ci/check-files} and {@code build-info}, on a new repository. */
 final class CheckoutScriptsTest {

@@ -12,7 +12,7 @@ final class JavaScriptTest {
                 "eslint",
                 "--max-warnings=0",
                 "--config=deploy/src/test/javascript/eslint.config.mjs",
-                "xmpp-server/src/main/resources/web",
+                "xmpp-server/admin/src/main/resources/web",
                 "deploy/src/test/javascript/*.mjs");
     }
 

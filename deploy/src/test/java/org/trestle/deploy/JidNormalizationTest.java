@@ -8,8 +8,8 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.prep.CredentialNormalizer;
-import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.jid.Jid;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
 
 /** Accounts are looked up by the text of a stream's JID, so both modules must normalize a JID identically. */
 final class JidNormalizationTest {

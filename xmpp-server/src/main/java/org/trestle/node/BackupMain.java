@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.node.backup.BackupCommands;
-import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.shell.CommandLineInvocation;
-import org.trestle.node.shell.LocalTerminal;
+import org.trestle.operations.backup.BackupCommands;
+import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.process.Programs;
+import org.trestle.runtime.shell.CommandLineInvocation;
+import org.trestle.runtime.shell.LocalTerminal;
 
 /**
  * The entry point of {@code trestle backup check}, which inspects a backup without a node, with the invoking user's

@@ -8,14 +8,17 @@ import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.bridge.BridgeConfig;
+import org.trestle.bridge.BridgeService;
 import org.trestle.cluster.budget.BoundedExecutors;
-import org.trestle.node.bridge.BridgeConfig;
-import org.trestle.node.bridge.BridgeService;
-import org.trestle.node.config.ConfigFile;
-import org.trestle.node.config.ConfigurationException;
-import org.trestle.node.config.NodeConfig;
-import org.trestle.node.config.Options;
-import org.trestle.node.logs.Logs;
+import org.trestle.runtime.config.ConfigFile;
+import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.config.Options;
+import org.trestle.runtime.logs.Logs;
+import org.trestle.runtime.process.Programs;
+import org.trestle.runtime.process.SecretFileCheck;
+import org.trestle.runtime.process.SystemdNotifier;
 
 /** The entry point of {@code trestle bridge --config FILE}, which runs the packaged call bridge until it is stopped. */
 public final class BridgeMain {

@@ -11,17 +11,18 @@ import java.util.List;
 import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.node.config.ConfigurationException;
-import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.DiagnosticFinding;
-import org.trestle.node.diagnostics.doctor.DoctorReport;
-import org.trestle.node.diagnostics.doctor.StartupDiagnosis;
-import org.trestle.node.shell.CommandLineInvocation;
-import org.trestle.node.shell.ConsoleClient;
-import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.NodeStartCommandHint;
-import org.trestle.node.shell.ResponsivenessProbe;
+import org.trestle.operations.diagnostics.doctor.DoctorReport;
+import org.trestle.operations.diagnostics.doctor.StartupDiagnosis;
+import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.DiagnosticFinding;
+import org.trestle.runtime.process.Programs;
+import org.trestle.runtime.shell.CommandLineClient;
+import org.trestle.runtime.shell.CommandLineInvocation;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.runtime.shell.NodeStartCommandHint;
+import org.trestle.runtime.shell.ResponsivenessProbe;
 
 /**
  * The entry point of {@code trestle doctor}. It queries the node if it is running, and otherwise diagnoses why it is
@@ -77,7 +78,7 @@ public final class DoctorMain {
             Path data = options.node().data();
             if (!ResponsivenessProbe.responds(data)) {
                 findings = List.of(StartupDiagnosis.unresponsive(data));
-            } else if (ConsoleClient.isRunning(data)) {
+            } else if (CommandLineClient.isRunning(data)) {
                 List<String> typed = new ArrayList<>(List.of("--node", data.toString(), "doctor"));
                 if (json) {
                     typed.add(JSON);
@@ -85,7 +86,7 @@ public final class DoctorMain {
                 if (strict) {
                     typed.add(STRICT);
                 }
-                return ConsoleClient.type("xmpp", typed);
+                return CommandLineClient.type("xmpp", typed);
             } else {
                 findings = StartupDiagnosis.findings(
                         options.node(),

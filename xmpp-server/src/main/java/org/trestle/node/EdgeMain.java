@@ -16,14 +16,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.edge.EdgeInitializer;
 import org.trestle.edge.EdgeOptions;
 import org.trestle.edge.EdgeProxyServer;
-import org.trestle.node.config.ConfigurationException;
-import org.trestle.node.logs.Logs;
-import org.trestle.node.pki.CertificateValidator;
-import org.trestle.node.pki.FileChangeDetector;
-import org.trestle.node.pki.PkiException;
-import org.trestle.node.shell.ConsoleException;
+import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.logs.Logs;
+import org.trestle.runtime.pki.CertificateValidator;
+import org.trestle.runtime.pki.FileChangeDetector;
+import org.trestle.runtime.pki.PkiException;
+import org.trestle.runtime.process.DataDirectoryLock;
+import org.trestle.runtime.process.NativeLibraryDirectory;
+import org.trestle.runtime.process.Programs;
+import org.trestle.runtime.process.SighupHandler;
+import org.trestle.runtime.process.StartException;
+import org.trestle.runtime.process.SystemdNotifier;
+import org.trestle.runtime.shell.ConsoleException;
 
 /** The entry point of {@code trestle edge}, which runs an edge, and of {@code trestle edge init}, which prepares its enrollment. */
 public final class EdgeMain {

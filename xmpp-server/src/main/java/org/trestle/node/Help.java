@@ -5,13 +5,13 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.manual.Manual;
-import org.trestle.node.manual.ManualFiles;
-import org.trestle.node.manual.ShellCompletion;
-import org.trestle.node.shell.CommandLineInvocation;
-import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.Terminal;
+import org.trestle.admin.manual.Manual;
+import org.trestle.admin.manual.ManualFiles;
+import org.trestle.admin.manual.ShellCompletion;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.shell.CommandLineInvocation;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.runtime.shell.Terminal;
 
 /**
  * Provides help, manual pages and completion without a running node. The console client finds this class and its

@@ -10,8 +10,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.ServerTls;
-import org.trestle.node.config.ConfigurationException;
-import org.trestle.node.logs.Logs;
+import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.logs.Logs;
+import org.trestle.runtime.process.DataDirectoryOwnership;
+import org.trestle.runtime.process.InstallationEnvironment;
+import org.trestle.runtime.process.Programs;
+import org.trestle.runtime.process.SighupHandler;
+import org.trestle.runtime.process.StartException;
+import org.trestle.runtime.process.SystemdNotifier;
 
 /** The entry point of {@code trestle run}, which runs one node until it is stopped. */
 public final class Main {

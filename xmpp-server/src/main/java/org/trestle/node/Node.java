@@ -6,17 +6,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.admin.certificates.CertificateReloader;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.net.http.HttpRoute;
-import org.trestle.node.cluster.ReadinessMonitor;
-import org.trestle.node.config.ConfigurationException;
-import org.trestle.node.config.NodeConfig;
-import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.console.Subsystem;
-import org.trestle.node.pki.PkiException;
-import org.trestle.node.pki.PkiFileResolvingTerminal;
-import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.ConsoleServer;
+import org.trestle.operations.cluster.ReadinessMonitor;
+import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.pki.PkiException;
+import org.trestle.runtime.pki.PkiFileResolvingTerminal;
+import org.trestle.runtime.process.ReverseOrderCloser;
+import org.trestle.runtime.process.StartException;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.runtime.shell.ConsoleServer;
 
 /** A complete node. It builds and wires its parts in order, and stops them in reverse order. */
 final class Node implements AutoCloseable {

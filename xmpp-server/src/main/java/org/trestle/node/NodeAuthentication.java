@@ -10,6 +10,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.trestle.admin.capability.NodeHooks;
+import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.PasswordStore;
@@ -22,12 +24,11 @@ import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.time.Timers;
-import org.trestle.node.config.NodeConfig;
-import org.trestle.node.pki.PkiException;
-import org.trestle.node.settings.ClusterWideSettingsStore;
-import org.trestle.node.subsystem.NodeHooks;
-import org.trestle.node.xmpp.LoginMechanisms;
-import org.trestle.xmpp.server.TombstoneCleanupTask;
+import org.trestle.operations.xmpp.LoginMechanisms;
+import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.pki.PkiException;
+import org.trestle.runtime.process.ReverseOrderCloser;
+import org.trestle.server.TombstoneCleanupTask;
 
 /** Builds a node's account stores and authentication mechanisms. */
 final class NodeAuthentication {

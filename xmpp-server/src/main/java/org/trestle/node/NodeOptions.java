@@ -3,21 +3,22 @@ package org.trestle.node;
 import java.nio.file.Path;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.ssh.SshConfig;
+import org.trestle.bridge.BridgeConfig;
 import org.trestle.edge.EdgeConfig;
-import org.trestle.node.acme.AcmeConfig;
-import org.trestle.node.bridge.BridgeConfig;
-import org.trestle.node.cluster.ClusterConfig;
-import org.trestle.node.config.ConfigFile;
-import org.trestle.node.config.ConfigurationException;
-import org.trestle.node.config.NodeConfig;
-import org.trestle.node.config.Options;
-import org.trestle.node.diagnostics.reachability.ReachabilityConfig;
-import org.trestle.node.ssh.SshConfig;
-import org.trestle.node.subsystem.Capability;
-import org.trestle.node.turn.TurnConfig;
-import org.trestle.node.turn.TurnOptions;
-import org.trestle.node.web.WebConfig;
-import org.trestle.node.xmpp.XmppConfig;
+import org.trestle.operations.certificates.acme.AcmeConfig;
+import org.trestle.operations.cluster.ClusterConfig;
+import org.trestle.operations.diagnostics.reachability.ReachabilityConfig;
+import org.trestle.operations.web.WebConfig;
+import org.trestle.operations.xmpp.XmppConfig;
+import org.trestle.runtime.config.ConfigFile;
+import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.config.Options;
+import org.trestle.runtime.process.InstallationEnvironment;
+import org.trestle.runtime.relay.TurnConfig;
+import org.trestle.runtime.relay.TurnOptions;
 
 /**
  * A node's complete, validated configuration: the general options and those of the core's subsystems. {@code reference.conf}

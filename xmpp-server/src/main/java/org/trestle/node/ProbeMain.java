@@ -9,10 +9,11 @@ import java.util.List;
 import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.diagnostics.outside.OutsideProbeCommand;
-import org.trestle.node.shell.CommandLineInvocation;
+import org.trestle.operations.diagnostics.outside.OutsideProbeCommand;
+import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.process.Programs;
+import org.trestle.runtime.shell.CommandLineInvocation;
 
 /** The entry point of {@code trestle probe outside}, which runs on a machine that has no node. */
 public final class ProbeMain {

@@ -3,20 +3,20 @@ package org.trestle.node;
 import java.net.InetAddress;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
+import org.trestle.admin.web.login.AdminAuthenticator;
+import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ConnectionPeer;
-import org.trestle.node.console.Subsystem;
-import org.trestle.node.diagnostics.outside.CallJoinPageHostCheck;
-import org.trestle.node.diagnostics.reachability.EdgeProbeTargets;
-import org.trestle.node.diagnostics.reachability.EdgeReachabilityAdapter;
-import org.trestle.node.diagnostics.reachability.ExternalTrafficTracker;
-import org.trestle.node.diagnostics.reachability.ProbeReportRoute;
-import org.trestle.node.diagnostics.reachability.PublicHostnameChecks;
-import org.trestle.node.diagnostics.reachability.ReachabilityCommands;
-import org.trestle.node.diagnostics.reachability.ReachabilityReportStore;
-import org.trestle.node.diagnostics.reachability.UnexpectedHostHeaderDetector;
-import org.trestle.node.web.login.AdminAuthenticator;
-import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
+import org.trestle.operations.diagnostics.outside.CallJoinPageHostCheck;
+import org.trestle.operations.diagnostics.reachability.EdgeProbeTargets;
+import org.trestle.operations.diagnostics.reachability.EdgeReachabilityAdapter;
+import org.trestle.operations.diagnostics.reachability.ExternalTrafficTracker;
+import org.trestle.operations.diagnostics.reachability.ProbeReportRoute;
+import org.trestle.operations.diagnostics.reachability.PublicHostnameChecks;
+import org.trestle.operations.diagnostics.reachability.ReachabilityCommands;
+import org.trestle.operations.diagnostics.reachability.ReachabilityReportStore;
+import org.trestle.operations.diagnostics.reachability.UnexpectedHostHeaderDetector;
+import org.trestle.runtime.console.Subsystem;
 
 /**
  * Builds the checks of whether the node is reachable from outside its network. The checks observe incoming client

@@ -22,16 +22,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.admin.web.api.WebCommandExecutor;
+import org.trestle.admin.web.login.TestAdminAccounts;
 import org.trestle.auth.accounts.Operator;
-import org.trestle.node.diagnostics.alarms.AlarmCollector;
-import org.trestle.node.spaces.MeetingSpaceAndCallStores;
-import org.trestle.node.turn.external.ExternalTurnServerStore;
-import org.trestle.node.web.TestHttpServer;
-import org.trestle.node.web.api.WebCommandExecutor;
-import org.trestle.node.web.login.TestAdminAccounts;
-import org.trestle.node.web.v1.ApiV1Route;
-import org.trestle.xmpp.feature.calls.live.AvailableCallBridge;
-import org.trestle.xmpp.feature.calls.live.LiveCall;
+import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
+import org.trestle.feature.calls.live.AvailableCallBridge;
+import org.trestle.feature.calls.live.LiveCall;
+import org.trestle.feature.turn.external.ExternalTurnServerStore;
+import org.trestle.operations.diagnostics.alarms.AlarmCollector;
+import org.trestle.operations.web.TestHttpServer;
+import org.trestle.operations.web.v1.ApiV1Route;
 import org.xml.sax.InputSource;
 
 /** Tests {@code coSpaces}, {@code calls} and {@code webBridges}, and the error format of {@code /api/v1}. */

@@ -9,15 +9,16 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.admin.alarm.Alarm;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.sim.SimTimers;
-import org.trestle.node.alarm.Alarm;
-import org.trestle.node.diagnostics.alarms.BackgroundTaskAlarms;
-import org.trestle.node.diagnostics.journal.Journal;
-import org.trestle.node.settings.LocalNodeSettings;
-import org.trestle.node.settings.LocalNodeSettingsManager;
-import org.trestle.node.shell.ConsoleException;
+import org.trestle.operations.diagnostics.alarms.BackgroundTaskAlarms;
+import org.trestle.operations.diagnostics.journal.Journal;
+import org.trestle.runtime.process.UncaughtExceptions;
+import org.trestle.runtime.settings.LocalNodeSettings;
+import org.trestle.runtime.settings.LocalNodeSettingsManager;
+import org.trestle.runtime.shell.ConsoleException;
 
 /** Failures that no operator is waiting for raise an alarm. */
 final class BackgroundTasksTest {

@@ -14,11 +14,11 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.admin.alarm.Alarm;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.cluster.api.Change;
-import org.trestle.node.alarm.Alarm;
-import org.trestle.node.backup.UnfinishedRestoreAlarms;
-import org.trestle.node.console.CommandDispatcher;
+import org.trestle.operations.backup.UnfinishedRestoreAlarms;
+import org.trestle.runtime.console.CommandDispatcher;
 
 /** Backups, rollbacks and restores that are interrupted, incomplete or would lose data. */
 final class BackupProceduresTest {

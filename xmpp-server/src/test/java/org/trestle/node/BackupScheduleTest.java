@@ -18,16 +18,16 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.admin.alarm.Alarm;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.node.alarm.Alarm;
-import org.trestle.node.backup.BackupCreator;
-import org.trestle.node.backup.schedule.BackupAgeAlarm;
-import org.trestle.node.backup.schedule.BackupScheduleCommands;
-import org.trestle.node.backup.schedule.BackupScheduler;
-import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.upload.InMemoryMembers;
-import org.trestle.node.upload.storage.BlockingAsyncAdapter;
+import org.trestle.feature.upload.InMemoryMembers;
+import org.trestle.feature.upload.storage.BlockingAsyncAdapter;
+import org.trestle.operations.backup.BackupCreator;
+import org.trestle.operations.backup.schedule.BackupAgeAlarm;
+import org.trestle.operations.backup.schedule.BackupScheduleCommands;
+import org.trestle.operations.backup.schedule.BackupScheduler;
+import org.trestle.runtime.console.CommandDispatcher;
 
 /** Scheduled backups of two members that share a directory, with a clock that the test advances. */
 final class BackupScheduleTest {

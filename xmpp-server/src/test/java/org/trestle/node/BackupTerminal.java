@@ -9,11 +9,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.shell.AtomicFileOutputStream;
-import org.trestle.node.shell.CommandLineInvocation;
-import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.Terminal;
+import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.shell.AtomicFileOutputStream;
+import org.trestle.runtime.shell.CommandLineInvocation;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.runtime.shell.Terminal;
 
 /** A terminal that keeps its files in memory, and answers every prompt with one passphrase. */
 final class BackupTerminal implements Terminal {

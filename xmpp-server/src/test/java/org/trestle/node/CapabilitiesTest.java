@@ -14,12 +14,13 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.admin.capability.Capability;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TableKind;
-import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.subsystem.Capability;
+import org.trestle.feature.push.PushCapability;
+import org.trestle.operations.diagnostics.metrics.MetricDescriptions;
+import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.testing.Repository;
-import org.trestle.xmpp.feature.push.PushCapability;
 
 final class CapabilitiesTest {
     /**

@@ -20,18 +20,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.admin.web.api.CommandRoute;
+import org.trestle.admin.web.api.WebCommandExecutor;
+import org.trestle.admin.web.login.TestAdminAccounts;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.RecordingTerminal;
-import org.trestle.node.console.Usage;
-import org.trestle.node.shell.CommandLineInvocation;
-import org.trestle.node.web.JsonTree;
-import org.trestle.node.web.TestHttpServer;
-import org.trestle.node.web.api.CommandRoute;
-import org.trestle.node.web.api.WebCommandExecutor;
-import org.trestle.node.web.login.TestAdminAccounts;
+import org.trestle.operations.web.JsonTree;
+import org.trestle.operations.web.TestHttpServer;
+import org.trestle.runtime.console.Confirmation;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.RecordingTerminal;
+import org.trestle.runtime.console.Usage;
+import org.trestle.runtime.shell.CommandLineInvocation;
 
 /** Tests commands over HTTP against an in-process node. */
 @Timeout(120)

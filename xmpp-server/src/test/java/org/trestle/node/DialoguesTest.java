@@ -36,13 +36,13 @@ import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.ldap.TestLdapServer;
-import org.trestle.node.shell.AtomicFileOutputStream;
-import org.trestle.node.shell.CommandLineInvocation;
-import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.Terminal;
+import org.trestle.feature.ldap.TestLdapServer;
+import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.shell.AtomicFileOutputStream;
+import org.trestle.runtime.shell.CommandLineInvocation;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.runtime.shell.Terminal;
 
 /**
  * Checks the console's exact output. Each file in {@code src/test/dialogues/console} is a session with a node.

@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.pki.CertificateSubject;
-import org.trestle.node.pki.Certificates;
-import org.trestle.node.pki.PemText;
+import org.trestle.runtime.pki.CertificateSubject;
+import org.trestle.runtime.pki.Certificates;
+import org.trestle.runtime.pki.PemText;
 
 /** When no node is running, the doctor's first line gives the cause, and nothing is modified. */
 final class DoctorMainTest {

@@ -13,9 +13,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.trestle.edge.TestEdge;
-import org.trestle.node.shell.CommandLineInvocation;
-import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.Terminal;
+import org.trestle.runtime.shell.CommandLineInvocation;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.runtime.shell.Terminal;
 import org.trestle.turn.probe.ProbeLogin;
 import org.trestle.xmpp.stream.WireClient;
 

@@ -4,10 +4,10 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.node.backup.BackupCreator;
-import org.trestle.node.backup.schedule.BackupScheduleCommands;
-import org.trestle.node.backup.schedule.BackupScheduler;
-import org.trestle.node.upload.storage.BlockingAsyncAdapter;
+import org.trestle.feature.upload.storage.BlockingAsyncAdapter;
+import org.trestle.operations.backup.BackupCreator;
+import org.trestle.operations.backup.schedule.BackupScheduleCommands;
+import org.trestle.operations.backup.schedule.BackupScheduler;
 import org.trestle.store.blob.DiskBlobStore;
 
 /** The {@code backup schedule} commands of a {@link FakeNode}. A directory stands in for every bucket. */

@@ -2,14 +2,14 @@ package org.trestle.node;
 
 import java.util.List;
 import java.util.Objects;
-import org.trestle.node.spaces.MeetingSpaceAndCallStores;
-import org.trestle.xmpp.feature.calls.live.AvailableCallBridge;
-import org.trestle.xmpp.feature.calls.live.LiveCall;
-import org.trestle.xmpp.feature.calls.live.LiveCallStore;
-import org.trestle.xmpp.feature.calls.quality.ParticipantQuality;
-import org.trestle.xmpp.feature.calls.quality.QualityReport;
-import org.trestle.xmpp.feature.calls.space.MeetingSpace;
-import org.trestle.xmpp.xml.Element;
+import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
+import org.trestle.feature.calls.live.AvailableCallBridge;
+import org.trestle.feature.calls.live.LiveCall;
+import org.trestle.feature.calls.live.LiveCallStore;
+import org.trestle.feature.calls.quality.ParticipantQuality;
+import org.trestle.feature.calls.quality.QualityReport;
+import org.trestle.feature.calls.space.MeetingSpace;
+import org.trestle.protocol.xml.Element;
 
 /** Writes the rows that a connected call bridge and its participants would cause. */
 final class FakeCalls {

@@ -7,12 +7,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import org.trestle.xmpp.federation.FederationAdminOperations;
-import org.trestle.xmpp.federation.FederationStatus;
-import org.trestle.xmpp.federation.connect.ConnectionStepResult;
-import org.trestle.xmpp.federation.connect.ConnectionStepResult.Kind;
-import org.trestle.xmpp.federation.link.LinkStatus;
-import org.trestle.xmpp.federation.policy.DomainPair;
+import org.trestle.feature.federation.FederationAdminOperations;
+import org.trestle.feature.federation.FederationStatus;
+import org.trestle.feature.federation.connect.ConnectionStepResult;
+import org.trestle.feature.federation.connect.ConnectionStepResult.Kind;
+import org.trestle.feature.federation.link.LinkStatus;
+import org.trestle.feature.federation.policy.DomainPair;
 
 /** The federation service of a {@link FakeNode}. It reaches example.org, and finds an expired certificate everywhere else. */
 final class FakeFederation implements FederationAdminOperations {

@@ -2,8 +2,8 @@ package org.trestle.node;
 
 import java.util.List;
 import java.util.function.Supplier;
-import org.trestle.node.console.DiagnosticFinding;
-import org.trestle.node.console.Subsystem;
+import org.trestle.runtime.console.DiagnosticFinding;
+import org.trestle.runtime.console.Subsystem;
 
 /** Supplies the findings about the host. */
 record FakeHostChecks(Supplier<List<DiagnosticFinding>> supplier) implements Subsystem {

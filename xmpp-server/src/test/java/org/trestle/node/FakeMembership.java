@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.trestle.admin.capability.Capability;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.MembershipException;
@@ -14,7 +15,6 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.sim.LocalTables;
-import org.trestle.node.subsystem.Capability;
 
 /** The cluster membership of a {@link FakeNode}. Each operation only changes the status that the node reports. */
 abstract class FakeMembership implements Membership {

@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.trestle.xmpp.feature.pubsub.PubSubAdministration;
-import org.trestle.xmpp.feature.pubsub.PubSubAdministration.NodeSummary;
-import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.jid.Jid;
+import org.trestle.feature.pubsub.PubSubAdministration;
+import org.trestle.feature.pubsub.PubSubAdministration.NodeSummary;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
 
 /** The publish-subscribe nodes of a {@link FakeNode}: two at pubsub.example.com. */
 final class FakePubSub implements PubSubAdministration {

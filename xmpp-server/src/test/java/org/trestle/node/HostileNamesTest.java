@@ -12,9 +12,9 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.console.RecordingTerminal;
-import org.trestle.node.shell.CommandLineInvocation;
+import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.RecordingTerminal;
+import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.turn.credentials.StaticUser;
 
 /** Tests that commands neutralize terminal control characters in names, and reject empty names. */

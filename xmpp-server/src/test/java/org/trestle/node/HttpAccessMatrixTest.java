@@ -37,15 +37,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
+import org.trestle.admin.web.login.TestAdminAccounts;
 import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.cluster.budget.AccessRule;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
-import org.trestle.node.cluster.ReadinessMonitor;
-import org.trestle.node.shell.CommandLineInvocation;
-import org.trestle.node.shell.Terminal;
-import org.trestle.node.web.login.TestAdminAccounts;
+import org.trestle.operations.cluster.ReadinessMonitor;
+import org.trestle.runtime.shell.CommandLineInvocation;
+import org.trestle.runtime.shell.Terminal;
 
 /**
  * Passes requests to every HTTP route of a complete node, as every class of principal and after every kind of revocation.

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.shell.ConsoleClient;
+import org.trestle.runtime.shell.CommandLineClient;
 
 /** Tests a node whose JVM was started manually in the C locale, or in a locale with non-Latin digits and letters. */
 final class LocaleTest {
@@ -63,7 +63,7 @@ final class LocaleTest {
     }
 
     private String type(String input, String... words) throws Exception {
-        List<String> line = new ArrayList<>(List.of(ConsoleClient.class.getName()));
+        List<String> line = new ArrayList<>(List.of(CommandLineClient.class.getName()));
         line.addAll(List.of(words));
         line.addAll(List.of("--node", directory.resolve("data").toString()));
         Process process = java(ARABIC, line);

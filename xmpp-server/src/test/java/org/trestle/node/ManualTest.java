@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.manual.Manual;
+import org.trestle.admin.manual.Manual;
 
 /** The manual pages and shell completion cover what the programs accept. */
 final class ManualTest {

@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.node.console.DataLoss;
-import org.trestle.node.subsystem.BackupSection;
+import org.trestle.admin.capability.BackupSection;
+import org.trestle.runtime.console.DataLoss;
 
 /** A backup section with one note for each owner, whose restore a test can interrupt. */
 final class MemoryBackupSection implements BackupSection {

@@ -23,11 +23,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.cert.CertificateJidField;
-import org.trestle.node.acme.AcmeConfig;
-import org.trestle.node.config.ConfigurationException;
-import org.trestle.node.config.NodeConfig;
-import org.trestle.node.turn.TurnConfig;
-import org.trestle.node.xmpp.XmppConfig;
+import org.trestle.operations.certificates.acme.AcmeConfig;
+import org.trestle.operations.xmpp.XmppConfig;
+import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.relay.TurnConfig;
 
 final class NodeOptionsTest {
     @TempDir

@@ -19,16 +19,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.auth.ErrorCategory;
-import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.web.JsonTree;
-import org.trestle.node.web.TestHttpServer;
-import org.trestle.node.web.api.CommandRoute;
-import org.trestle.node.web.api.OpenApiRoute;
-import org.trestle.node.web.api.WebCommandExecutor;
-import org.trestle.node.web.login.TestAdminAccounts;
-import org.trestle.node.web.v1.ApiV1OpenApiWriter;
+import org.trestle.admin.web.api.CommandRoute;
+import org.trestle.admin.web.api.OpenApiRoute;
+import org.trestle.admin.web.api.WebCommandExecutor;
+import org.trestle.admin.web.login.TestAdminAccounts;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.operations.web.JsonTree;
+import org.trestle.operations.web.TestHttpServer;
+import org.trestle.operations.web.v1.ApiV1OpenApiWriter;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.shell.ConsoleException;
 
 /** Tests the API as a client that knows only the OpenAPI document. */
 @Timeout(120)

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.Operator.Role;
-import org.trestle.node.pki.PemText;
-import org.trestle.node.pki.TestCa;
+import org.trestle.runtime.pki.PemText;
+import org.trestle.runtime.pki.TestCa;
 
 /** Tests the SSH console and the file area with OpenSSH's ssh, scp and sftp. */
 @Timeout(120)

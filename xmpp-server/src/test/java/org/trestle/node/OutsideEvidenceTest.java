@@ -12,19 +12,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.node.console.CheckOutcome;
-import org.trestle.node.console.DiagnosticFinding;
-import org.trestle.node.console.HealthCheckCategory;
-import org.trestle.node.console.RecordingTerminal;
-import org.trestle.node.diagnostics.outside.OutsideCheck;
-import org.trestle.node.diagnostics.outside.OutsideReport;
-import org.trestle.node.diagnostics.outside.RelayPathChecks;
-import org.trestle.node.diagnostics.reachability.EdgeProbeTargets;
-import org.trestle.node.diagnostics.reachability.ExternalTrafficObservation;
-import org.trestle.node.diagnostics.reachability.FakeReachability;
-import org.trestle.node.diagnostics.reachability.ObservedRelay;
-import org.trestle.node.shell.CommandLineInvocation;
-import org.trestle.node.shell.ConsoleException;
+import org.trestle.operations.diagnostics.outside.OutsideCheck;
+import org.trestle.operations.diagnostics.outside.OutsideReport;
+import org.trestle.operations.diagnostics.outside.RelayPathChecks;
+import org.trestle.operations.diagnostics.reachability.EdgeProbeTargets;
+import org.trestle.operations.diagnostics.reachability.ExternalTrafficObservation;
+import org.trestle.operations.diagnostics.reachability.FakeReachability;
+import org.trestle.operations.diagnostics.reachability.ObservedRelay;
+import org.trestle.runtime.console.CheckOutcome;
+import org.trestle.runtime.console.DiagnosticFinding;
+import org.trestle.runtime.console.HealthCheckCategory;
+import org.trestle.runtime.console.RecordingTerminal;
+import org.trestle.runtime.shell.CommandLineInvocation;
+import org.trestle.runtime.shell.ConsoleException;
 
 /** The rules by which traffic and reports count as evidence. {@code OutsideDiagnosisIT} plays them on a real network. */
 final class OutsideEvidenceTest {

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.node.config.ConfigurationException;
-import org.trestle.node.ports.NodePublicHostnameStore;
+import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.ports.NodePublicHostnameStore;
 
 final class PublicNamesTest {
 

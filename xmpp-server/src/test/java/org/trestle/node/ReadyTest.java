@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
-import org.trestle.node.cluster.ReadinessMonitor;
-import org.trestle.node.shell.ConsoleServer;
+import org.trestle.operations.cluster.ReadinessMonitor;
+import org.trestle.runtime.shell.ConsoleServer;
 
 /** Scripts wait for READY in the log and then run their first command immediately. */
 final class ReadyTest {

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.shell.ConsoleClient;
+import org.trestle.runtime.shell.CommandLineClient;
 
 /**
  * Sets up three nodes by entering the legacy product's runbook verbatim over SSH, with certificates uploaded by SFTP.
@@ -96,7 +96,7 @@ final class RecordedSetupTest {
             Path password = Files.writeString(place.resolve("password"), "the secret of " + i);
             assertEquals(
                     0,
-                    ConsoleClient.type(
+                    CommandLineClient.type(
                             "user",
                             List.of(
                                     "add",

@@ -18,17 +18,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.alarm.Alarm;
-import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Usage;
-import org.trestle.node.manual.OptionReference;
-import org.trestle.node.subsystem.Capability;
-import org.trestle.node.web.api.CommandRoute;
-import org.trestle.node.web.v1.ApiV1Operation;
+import org.trestle.admin.alarm.Alarm;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.manual.OptionReference;
+import org.trestle.admin.web.api.CommandRoute;
+import org.trestle.operations.diagnostics.metrics.MetricDescriptions;
+import org.trestle.operations.web.v1.ApiV1Operation;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.Usage;
+import org.trestle.server.DeclaredHandlers;
 import org.trestle.testing.GeneratedPage;
 import org.trestle.testing.Repository;
 import org.trestle.turn.relay.RelayCounters;
-import org.trestle.xmpp.server.DeclaredHandlers;
 
 /** Generates the reference pages from the definitions in the code, and fails when a page is out of date. */
 final class ReferencePagesTest {

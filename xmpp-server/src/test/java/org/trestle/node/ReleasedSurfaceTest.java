@@ -20,10 +20,10 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.RecordingTerminal;
-import org.trestle.node.shell.CommandLineInvocation;
+import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.RecordingTerminal;
+import org.trestle.runtime.shell.CommandLineInvocation;
 
 /**
  * Every command, argument, flag, {@code --json} field and option of a released version still exists. The files

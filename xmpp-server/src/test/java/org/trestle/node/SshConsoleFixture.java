@@ -25,15 +25,15 @@ import org.apache.sshd.client.channel.ChannelExec;
 import org.apache.sshd.client.channel.ClientChannelEvent;
 import org.apache.sshd.client.session.ClientSession;
 import org.apache.sshd.common.session.SessionHeartbeatController.HeartbeatType;
+import org.trestle.admin.ssh.SshConfig;
+import org.trestle.admin.ssh.SshListenerStatus;
+import org.trestle.admin.ssh.SshService;
+import org.trestle.admin.web.login.TestAdminAccounts;
 import org.trestle.auth.accounts.SshAccessStore;
-import org.trestle.node.config.NodeConfig;
-import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.pki.PkiDirectory;
-import org.trestle.node.ssh.SshConfig;
-import org.trestle.node.ssh.SshListenerStatus;
-import org.trestle.node.ssh.SshService;
-import org.trestle.node.web.login.TestAdminAccounts;
+import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.pki.PkiDirectory;
 
 /** The SSH console of an in-process node, together with a client. */
 final class SshConsoleFixture implements AutoCloseable {

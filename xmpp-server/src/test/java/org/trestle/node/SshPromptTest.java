@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.Operator.Role;
-import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.ConsoleCommand;
+import org.trestle.runtime.console.Confirmation;
+import org.trestle.runtime.console.ConsoleCommand;
 
 /** Tests the interactive SSH prompt. */
 @Timeout(120)

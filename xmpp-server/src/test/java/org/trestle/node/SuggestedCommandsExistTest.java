@@ -18,13 +18,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.trestle.node.console.CommandMatcher;
-import org.trestle.node.console.ConsoleCommand;
+import org.trestle.runtime.console.CommandMatcher;
+import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.testing.Repository;
 
 /** Every console command that a message, a page or a text suggests must exist, with the options that it names. */
 final class SuggestedCommandsExistTest {
-    private static final Path WEB = Repository.file("xmpp-server/src/main/resources/web");
+    private static final Path WEB = Repository.file("xmpp-server/admin/src/main/resources/web");
     private static final List<ConsoleCommand<?>> COMMANDS =
             Capabilities.commands().commands();
     private static final CommandMatcher MATCHER = new CommandMatcher(COMMANDS);

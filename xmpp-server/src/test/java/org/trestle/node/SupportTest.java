@@ -19,11 +19,11 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.console.ApiCommandCall;
-import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.turn.external.ExternalTurnServer.Field;
-import org.trestle.node.turn.external.ExternalTurnServerStore;
+import org.trestle.feature.turn.external.ExternalTurnServer.Field;
+import org.trestle.feature.turn.external.ExternalTurnServerStore;
+import org.trestle.runtime.console.ApiCommandCall;
+import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.ConsoleCommand;
 
 /**
  * Puts a distinctive secret in every place that holds one, and checks that the support bundle contains none of them in

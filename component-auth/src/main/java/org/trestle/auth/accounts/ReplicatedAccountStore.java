@@ -16,7 +16,6 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.Credentials;
@@ -33,6 +32,7 @@ import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.error.ErrorCategory;
 
 /** Stores accounts in the replicated table {@code users}, which maps a bare JID to an {@link AccountRow}. */
 public final class ReplicatedAccountStore implements Accounts, Credentials {

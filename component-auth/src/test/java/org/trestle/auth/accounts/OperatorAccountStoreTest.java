@@ -14,9 +14,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.cluster.sim.LocalTables;
 
 final class OperatorAccountStoreTest {

@@ -3,7 +3,7 @@ package org.trestle.store.postgres;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
-import org.trestle.node.console.Usage;
+import org.trestle.runtime.console.Usage;
 
 /** Accepts every database without connecting to it. */
 public final class FakePostgresControl implements PostgresAdminOperations {

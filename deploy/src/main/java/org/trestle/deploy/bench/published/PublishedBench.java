@@ -12,7 +12,7 @@ import org.trestle.deploy.bench.HostDescription;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.conference.ConferenceBench;
 import org.trestle.deploy.bench.turn.TurnBench;
-import org.trestle.node.shell.BuildInfo;
+import org.trestle.runtime.shell.BuildInfo;
 
 /** The entry point of {@code deploy/bench published}. */
 public final class PublishedBench {

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.ServerProcess;
-import org.trestle.node.shell.BuildInfo;
+import org.trestle.runtime.shell.BuildInfo;
 
 /** Runs Trestle as a single node or as a cluster, with a new data directory. */
 public final class TrestleXmppServer implements XmppBenchmarkServer {

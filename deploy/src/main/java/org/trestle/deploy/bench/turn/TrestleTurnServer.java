@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.trestle.deploy.bench.ServerProcess;
-import org.trestle.node.shell.BuildInfo;
+import org.trestle.runtime.shell.BuildInfo;
 
 /** Runs Trestle's standalone relay with {@code trestle turn --config FILE}. */
 final class TrestleTurnServer implements TurnBenchmarkServer {

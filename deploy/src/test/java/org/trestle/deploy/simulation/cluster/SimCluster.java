@@ -31,11 +31,11 @@ import org.trestle.deploy.simulation.runtime.SimFabric;
 import org.trestle.deploy.simulation.runtime.SimLoop;
 import org.trestle.deploy.simulation.runtime.SimSocket;
 import org.trestle.deploy.simulation.runtime.World;
-import org.trestle.xmpp.federation.connect.RemoteServerDialer;
-import org.trestle.xmpp.federation.policy.DomainRule;
-import org.trestle.xmpp.federation.policy.FederationMode;
-import org.trestle.xmpp.federation.policy.FederationStore;
-import org.trestle.xmpp.server.SimulatedServer;
+import org.trestle.feature.federation.connect.RemoteServerDialer;
+import org.trestle.feature.federation.policy.DomainRule;
+import org.trestle.feature.federation.policy.FederationMode;
+import org.trestle.feature.federation.policy.FederationStore;
+import org.trestle.server.SimulatedServer;
 
 /** The nodes that serve one domain. As a dialer, it connects other servers to these nodes. */
 public final class SimCluster implements RemoteServerDialer {

@@ -36,12 +36,12 @@ import org.trestle.deploy.simulation.runtime.SimSocket;
 import org.trestle.deploy.simulation.runtime.SimTransport;
 import org.trestle.deploy.simulation.runtime.World;
 import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.server.RedirectTargets;
+import org.trestle.server.SimulatedServer;
+import org.trestle.server.XmppServer;
 import org.trestle.store.Store;
 import org.trestle.store.replica.CommittedStoreWriteDispatcher;
 import org.trestle.store.replica.ReplicatedStore;
-import org.trestle.xmpp.server.RedirectTargets;
-import org.trestle.xmpp.server.SimulatedServer;
-import org.trestle.xmpp.server.XmppServer;
 
 /** A node, which keeps its log when its process ends. */
 public final class SimNode {

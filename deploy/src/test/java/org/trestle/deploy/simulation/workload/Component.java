@@ -9,9 +9,9 @@ import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
 import org.trestle.deploy.simulation.runtime.SimSocket;
 import org.trestle.deploy.simulation.runtime.World;
-import org.trestle.xmpp.server.SimulatedServer;
-import org.trestle.xmpp.xml.Element;
-import org.trestle.xmpp.xml.StartTag;
+import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.StartTag;
+import org.trestle.server.SimulatedServer;
 
 /** A call bridge with one connection (XEP-0114). */
 final class Component extends Peer {

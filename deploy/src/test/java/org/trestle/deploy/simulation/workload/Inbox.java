@@ -4,7 +4,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.history.HistoryEvent.EventType;
-import org.trestle.xmpp.xml.Element;
+import org.trestle.protocol.xml.Element;
 
 /** Translates the stanzas that the peers receive into events of the history. */
 final class Inbox {

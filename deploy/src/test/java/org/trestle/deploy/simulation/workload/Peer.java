@@ -7,12 +7,12 @@ import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
 import org.trestle.deploy.simulation.runtime.SimSocket;
 import org.trestle.deploy.simulation.runtime.World;
-import org.trestle.xmpp.xml.Element;
-import org.trestle.xmpp.xml.Namespaces;
-import org.trestle.xmpp.xml.StartTag;
-import org.trestle.xmpp.xml.Token;
-import org.trestle.xmpp.xml.Tokenizer;
-import org.trestle.xmpp.xml.XmlLimits;
+import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
+import org.trestle.protocol.xml.StartTag;
+import org.trestle.protocol.xml.Token;
+import org.trestle.protocol.xml.Tokenizer;
+import org.trestle.protocol.xml.XmlLimits;
 
 /** A client or component. It keeps one XML stream open, to any node that accepts it. */
 abstract class Peer {

@@ -1,0 +1,143 @@
+package org.trestle.server;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoopGroup;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.sasl.SaslConnectionProperties;
+import org.trestle.auth.sasl.SaslExchange;
+import org.trestle.auth.sasl.SaslMechanisms;
+import org.trestle.auth.sasl.SaslOffer;
+import org.trestle.auth.sasl.SaslStep;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.time.Timers;
+import org.trestle.feature.federation.FederationSettings;
+import org.trestle.feature.federation.connect.RemoteServerDialer;
+import org.trestle.feature.federation.stream.FederationTls;
+import org.trestle.net.admission.ConcurrentHandshakeLimiter;
+import org.trestle.net.admission.HandshakeLimits;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.net.peer.ProxyProtocol;
+import org.trestle.store.Store;
+import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.stream.StreamLimits;
+import org.trestle.xmpp.stream.c2s.ClientSettings;
+import org.trestle.xmpp.stream.component.ComponentPortListener;
+import org.trestle.xmpp.stream.component.ComponentSettings;
+import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
+
+/** The real XMPP server without listening sockets. This is the simulation's only dependency on the server's assembly. */
+public final class SimulatedServer {
+    private final XmppServer server;
+    private final Cluster cluster;
+    private final ComponentSettings componentSettings;
+    private @Nullable TcpXmppStreamAcceptor components;
+
+    /** Starts the server. Must be called on one of {@code loops}. */
+    public SimulatedServer(
+            String domain,
+            Cluster cluster,
+            Store store,
+            Accounts accounts,
+            CallBridges callBridges,
+            RemoteServerDialer dialer,
+            EventLoopGroup loops,
+            Timers timers,
+            MeterRegistry registry) {
+        this.cluster = cluster;
+        ConnectionResourceBudgets buffers = ConnectionResourceBudgets.ofNode(registry);
+        StreamLimits defaults = StreamLimits.DEFAULT;
+        StreamLimits limits = new StreamLimits(
+                defaults.beforeAuthentication(),
+                defaults.afterAuthentication(),
+                defaults.maxConnections(),
+                defaults.maxUnauthenticatedPerPeer(),
+                defaults.tlsHandshake(),
+                defaults.authentication(),
+                defaults.closing(),
+                defaults.writeLowWater(),
+                defaults.writeHighWater(),
+                defaults.maxWaiting(),
+                buffers);
+        componentSettings = new ComponentSettings(List.of(), limits);
+        ConcurrentHandshakeLimiter gate = new ConcurrentHandshakeLimiter(
+                new HandshakeLimits(64, 8, 64, 64), any -> false, timers::nanos, registry);
+        XmppSettings settings = new XmppSettings(
+                        List.of(),
+                        List.of(),
+                        new ClientSettings(false, 3, limits, gate),
+                        componentSettings,
+                        () -> null,
+                        () -> null,
+                        () -> List.of(domain),
+                        SessionLimits.DEFAULT,
+                        "simulated")
+                .withFederation(new FederationSettings(
+                        List.of(), new FederationTls(null, null), dialer, buffers, ProxyProtocol.none()));
+        server = XmppServer.open(
+                        settings,
+                        List.of(),
+                        cluster,
+                        store,
+                        new AnyPassword(),
+                        accounts,
+                        callBridges,
+                        loops,
+                        timers,
+                        registry)
+                .toCompletableFuture()
+                .getNow(null);
+    }
+
+    /** Accepts the name of an account as the whole SASL response. */
+    private static final class AnyPassword implements SaslMechanisms {
+        @Override
+        public SaslOffer offer(String domain, SaslConnectionProperties channel) {
+            return new SaslOffer(domain, channel, List.of("PLAIN"));
+        }
+
+        @Override
+        public SaslExchange start(String mechanism, SaslOffer offer) {
+            return name -> CompletableFuture.completedFuture(
+                    new SaslStep.Success(new byte[0], new String(name, StandardCharsets.UTF_8)));
+        }
+    }
+
+    public XmppServer server() {
+        return server;
+    }
+
+    public void acceptClient(Channel channel) {
+        if (!server.adopt(channel, ConnectionPeer.of(channel))) {
+            channel.close();
+        }
+    }
+
+    public void acceptComponent(Channel channel) {
+        if (!cluster.serving() || !server.core().drainer().acceptsComponents()) {
+            channel.close();
+            return;
+        }
+        if (components == null) {
+            components = TcpXmppStreamAcceptor.withoutPort(
+                    componentSettings.limits(),
+                    () -> null,
+                    ComponentPortListener.connections(
+                            componentSettings, server.core().components()));
+        }
+        components.adopt(channel, ConnectionPeer.of(channel));
+    }
+
+    public void acceptServer(Channel channel) {
+        channel.config().setAutoRead(false);
+        server.federation()
+                .adopt(channel, ConnectionPeer.of(channel))
+                .thenRun(() -> channel.config().setAutoRead(true));
+    }
+}

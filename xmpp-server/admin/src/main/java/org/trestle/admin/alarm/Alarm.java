@@ -1,0 +1,108 @@
+package org.trestle.admin.alarm;
+
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A condition that needs an operator's attention. The Javadoc of each type constant is its description in
+ * {@code docs/reference/alarms.md}. A capability declares its own types.
+ *
+ * @param type one of the constants below, or a type of a capability; a released type never changes
+ * @param about the affected item, such as the name of a node; empty if the type can occur only once
+ * @param reason the {@code failureReason} of the {@code /api/v1} API
+ * @param description describes the condition for an operator
+ * @param remedy tells the operator what to do
+ */
+public record Alarm(String type, String about, String reason, String description, String remedy) {
+    /** The node cannot reach a majority of its cluster, so it refuses clients and call bridges. */
+    public static final String QUORUM_LOST = "xmppClusterQuorumLost";
+
+    /** A member of the cluster is down or unreachable. */
+    public static final String PEER_MISSING = "xmppClusterPeerMissing";
+
+    /** Two members have the same address. A reinstalled node has joined before its old identity was removed. */
+    public static final String PEER_DOUBLE = "xmppClusterPeerDouble";
+
+    /** An operator has drained a node, and it does not accept connections. */
+    public static final String PEER_DRAINING = "xmppClusterPeerDraining";
+
+    /** A configured call bridge tries to connect and is refused. */
+    public static final String BRIDGE_REFUSED = "xmppRegistrationFailure";
+
+    /** A component that matches no configured call bridge is refused repeatedly. */
+    public static final String COMPONENT_REFUSED = "xmppComponentRefused";
+
+    /** A certificate has expired, or expires within 30 days or within the last quarter of its validity period. */
+    public static final String CERTIFICATE_ENDING = "certificateEnding";
+
+    /** The clients of a domain will reject its certificate. */
+    public static final String CERTIFICATE_REFUSED = "certificateRefused";
+
+    /** A certificate lacks a name that clients use to connect. */
+    public static final String CERTIFICATE_NAME_MISSING = "certificateNameMissing";
+
+    /** A renewed certificate could not be obtained or loaded. The previous certificate remains in use. */
+    public static final String CERTIFICATE_NOT_RENEWED = "certificateNotRenewed";
+
+    /** The XMPP service is disabled on a node. */
+    public static final String XMPP_DISABLED = "xmppDisabled";
+
+    /** The TURN relay of a node is enabled but is not running. */
+    public static final String RELAY_STOPPED = "turnStopped";
+
+    /** The disk that holds a node's data directory is full or nearly full. */
+    public static final String DISK_FULL = "diskFull";
+
+    /** A disk of a node makes no progress. The node leaves leadership and its clients to the other nodes if it can. */
+    public static final String DISK_STALLED = "diskStalled";
+
+    /** A node cannot write its copy of the store, or the file is damaged. Other nodes answer its reads. */
+    public static final String STORE_FAILED = "storeFailed";
+
+    /** A node's copy of the store lacks records that no reachable member has. */
+    public static final String STORE_INCOMPLETE = "storeIncomplete";
+
+    /** A node's copy of the store differs from another intact copy, and the cluster cannot tell which one to keep. */
+    public static final String STORE_DIVERGED = "storeDiverged";
+
+    /** A node's store is near its total limit or its disk reserve. New data is refused when a majority has reached one. */
+    public static final String STORE_FULL = "storeFull";
+
+    /** A node cannot use the archives' PostgreSQL database. Chat continues, but older history cannot be read. */
+    public static final String DATABASE_UNAVAILABLE = "databaseUnavailable";
+
+    /** A restore or a rollback was interrupted, so archives, profiles or uploaded files are missing until it is repeated. */
+    public static final String RESTORE_UNFINISHED = "restoreUnfinished";
+
+    /** A node is close to its file descriptor limit and will soon be unable to accept connections. */
+    public static final String DESCRIPTORS_USED = "fileDescriptorsUsed";
+
+    /** A node-wide budget is nearly full, or has refused requests. {@link #about} is the node, a slash and the budget. */
+    public static final String BUDGET_EXHAUSTED = "budgetExhausted";
+
+    /** A background task is failing. {@link #about} is the node, a slash and the task. */
+    public static final String TASK_FAILING = "backgroundTaskFailing";
+
+    /** The clock of a node differs from the clocks of the other nodes. */
+    public static final String CLOCK_OFF = "clockOff";
+
+    /** A TURN server cannot be used. {@link #about} is its ID. */
+    public static final String RELAY_UNAVAILABLE = "turnServerUnavailable";
+
+    /** A TURN server refuses the credentials that the cluster issues or stores for it. */
+    public static final String RELAY_CREDENTIALS_REFUSED = "turnCredentialsRefused";
+
+    /** Returns the values of the type constants. */
+    public static List<String> types() {
+        List<String> types = new ArrayList<>();
+        for (Field constant : Alarm.class.getFields()) {
+            try {
+                types.add((String) constant.get(null));
+            } catch (IllegalAccessException impossible) {
+                throw new LinkageError("a public constant is not accessible", impossible);
+            }
+        }
+        return types;
+    }
+}

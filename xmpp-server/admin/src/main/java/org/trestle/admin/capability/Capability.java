@@ -1,0 +1,179 @@
+package org.trestle.admin.capability;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.api.TableKind;
+import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.Options;
+import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.xmpp.feature.Feature;
+
+/**
+ * What one part of the product, such as uploads or LDAP, adds to a node, as far as that is known without a running node.
+ * Help, manual pages, the reference pages, the check of the options and the table catalog are derived from these
+ * declarations. The running parts are added through {@link NodeHooks}. Immutable.
+ */
+public final class Capability {
+    /** Reads and validates options. The result is discarded. */
+    @FunctionalInterface
+    public interface OptionCheck {
+        void read(Options options) throws ConfigurationException;
+    }
+
+    /**
+     * A type of alarm.
+     *
+     * @param checkedByDoctor whether {@code xmpp doctor} has its own check for the condition, and so omits the alarm
+     */
+    public record AlarmType(String type, String meaning, boolean checkedByDoctor) {}
+
+    private final List<Function<List<Feature>, Feature>> features;
+    private final List<Supplier<? extends List<? extends CommandDefinition<?, ?>>>> commands;
+    private final List<OptionCheck> optionChecks;
+    private final List<String> optionSections;
+    private final Map<String, TableKind> tables;
+    private final Map<String, String> metrics;
+    private final List<AlarmType> alarms;
+
+    private Capability(Builder builder) {
+        features = List.copyOf(builder.features);
+        commands = List.copyOf(builder.commands);
+        optionChecks = List.copyOf(builder.optionChecks);
+        optionSections = List.copyOf(builder.optionSections);
+        tables = Map.copyOf(builder.tables);
+        metrics = Map.copyOf(builder.metrics);
+        alarms = List.copyOf(builder.alarms);
+    }
+
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /** Returns the catalog of the core's tables and of the tables of these capabilities. */
+    public static TableCatalog catalogOf(List<Capability> capabilities) {
+        TableCatalog catalog = TableCatalog.CORE;
+        for (Capability capability : capabilities) {
+            catalog = catalog.with(capability.tables);
+        }
+        return catalog;
+    }
+
+    /** Creates this capability's features for a new XMPP server, and appends them to that server's other features. */
+    public void addFeatures(List<Feature> all) {
+        features.forEach(factory -> all.add(factory.apply(all)));
+    }
+
+    public List<CommandDefinition<?, ?>> commands() {
+        return commands.stream()
+                .<CommandDefinition<?, ?>>flatMap(group -> group.get().stream())
+                .toList();
+    }
+
+    public void checkOptions(Options options) throws ConfigurationException {
+        for (OptionCheck check : optionChecks) {
+            check.read(options);
+        }
+    }
+
+    /** Returns this capability's sections of {@code reference.conf}. */
+    public List<String> optionSections() {
+        return optionSections;
+    }
+
+    /** Returns the help texts by meter name. */
+    public Map<String, String> metrics() {
+        return metrics;
+    }
+
+    public List<AlarmType> alarms() {
+        return alarms;
+    }
+
+    /** Collects the declarations of a capability. Features, commands and alarms keep their order. */
+    public static final class Builder {
+        private final List<Function<List<Feature>, Feature>> features = new ArrayList<>();
+        private final List<Supplier<? extends List<? extends CommandDefinition<?, ?>>>> commands = new ArrayList<>();
+        private final List<OptionCheck> optionChecks = new ArrayList<>();
+        private final List<String> optionSections = new ArrayList<>();
+        private final Map<String, TableKind> tables = new HashMap<>();
+        private final Map<String, String> metrics = new HashMap<>();
+        private final List<AlarmType> alarms = new ArrayList<>();
+
+        private Builder() {}
+
+        /** Adds an XMPP feature. A new instance is created whenever the XMPP server starts. */
+        public Builder feature(Supplier<Feature> factory) {
+            features.add(earlier -> factory.get());
+            return this;
+        }
+
+        /** Adds an XMPP feature that extends an earlier one, such as the rooms. */
+        public <F extends Feature> Builder featureAfter(Class<F> extended, Function<F, Feature> factory) {
+            features.add(earlier -> factory.apply(earlier.stream()
+                    .filter(extended::isInstance)
+                    .map(extended::cast)
+                    .findFirst()
+                    .orElseThrow(() -> new IllegalStateException(extended.getSimpleName() + " must be listed first"))));
+            return this;
+        }
+
+        /**
+         * Adds commands, whose handlers the capability must install in the same order. The definitions are loaded on demand,
+         * because loading all of them would delay the start of a node.
+         */
+        public Builder commands(Supplier<? extends List<? extends CommandDefinition<?, ?>>> definitions) {
+            commands.add(definitions);
+            return this;
+        }
+
+        /**
+         * Adds a section of options below {@code trestle}.
+         *
+         * @param section the section with its defaults and descriptions, from which {@code reference.conf} is generated
+         * @param check runs when the configuration is loaded, so that an invalid value prevents the start
+         */
+        public Builder options(String section, OptionCheck check) {
+            optionSections.add(section);
+            return options(check);
+        }
+
+        /** Adds the check of options that a shared section of {@code reference.conf} describes. */
+        public Builder options(OptionCheck check) {
+            optionChecks.add(check);
+            return this;
+        }
+
+        /** Declares a replicated table. Its kind determines what backup, restore and rollback do with it. */
+        public Builder table(String name, TableKind kind) {
+            tables.put(name, kind);
+            return this;
+        }
+
+        /** Describes a meter, by its Micrometer name. */
+        public Builder metric(String name, String help) {
+            metrics.put(name, help);
+            return this;
+        }
+
+        /** Declares a type of alarm. A released type never changes. */
+        public Builder alarm(String type, String meaning) {
+            alarms.add(new AlarmType(type, meaning, false));
+            return this;
+        }
+
+        /** Declares a type of alarm for whose condition {@code xmpp doctor} has its own check. */
+        public Builder alarmCheckedByDoctor(String type, String meaning) {
+            alarms.add(new AlarmType(type, meaning, true));
+            return this;
+        }
+
+        public Capability build() {
+            return new Capability(this);
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package org.trestle.admin.capability;
+
+import java.security.cert.X509Certificate;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.net.SubjectAltNames;
+import org.trestle.runtime.config.HostName;
+import org.trestle.runtime.config.NodeConfig;
+
+/**
+ * The origins (scheme, host and port) under which browsers and clients reach this node's HTTPS routes. Thread-safe.
+ *
+ * @param edges supplies the origin that the edges publish, or null if there is none
+ * @param certificate supplies the certificate that this node presents for a host, or null if it has none
+ */
+public record HttpsOrigin(
+        NodeConfig.Identity node,
+        Supplier<@Nullable String> edges,
+        Function<String, @Nullable X509Certificate> certificate) {
+    public static final int DEFAULT_PORT = 443;
+
+    public static String of(String host, int port) {
+        return "https://" + (host.contains(":") ? "[" + host + "]" : host) + (port == DEFAULT_PORT ? "" : ":" + port);
+    }
+
+    /** Returns the origin of this node itself, or null if it does not serve HTTPS. */
+    public @Nullable String own() {
+        String host = node.publicName() == null ? node.client().host() : node.publicName();
+        return node.webPort() == 0 ? null : of(host, node.webPort());
+    }
+
+    /** Returns the origin for links that leave the network: that of the edges, or else this node's own. */
+    public @Nullable String outside() {
+        String published = edges.get();
+        return published == null ? own() : published;
+    }
+
+    /**
+     * Returns the same as {@link #outside}, for clients that accept no certificate exceptions. If that would be an address
+     * that the certificate does not cover, it is replaced by {@code domain} or another name that the certificate covers.
+     */
+    public @Nullable String certified(@Nullable String domain) {
+        if (edges.get() != null || node.publicName() != null || node.webPort() == 0) {
+            return outside();
+        }
+        String address = node.client().host();
+        X509Certificate presented = certificate.apply(address);
+        return Stream.of(
+                        Stream.of(address),
+                        Stream.ofNullable(domain),
+                        Stream.ofNullable(presented).flatMap(each -> SubjectAltNames.of(each).stream()))
+                .flatMap(hosts -> hosts)
+                .map(HostName::ascii)
+                .filter(host -> !host.startsWith("*") && isCovered(host))
+                .findFirst()
+                .map(host -> of(host, node.webPort()))
+                .orElseGet(this::own);
+    }
+
+    private boolean isCovered(String host) {
+        X509Certificate presented = certificate.apply(host);
+        return presented != null && SubjectAltNames.covers(presented, host);
+    }
+
+    /** Returns the same as {@link #outside}, but this node's own origin only if an operator has given it a public name. */
+    public @Nullable String named() {
+        return node.publicName() == null ? edges.get() : outside();
+    }
+}

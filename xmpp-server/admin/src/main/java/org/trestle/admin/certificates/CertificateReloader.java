@@ -1,0 +1,99 @@
+package org.trestle.admin.certificates;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.pki.FileChangeDetector;
+import org.trestle.runtime.settings.LocalNodeSettings;
+import org.trestle.runtime.settings.LocalNodeSettingsManager;
+import org.trestle.runtime.shell.Utf8Input;
+
+/**
+ * Reloads certificates when their files change, and once a day. The daily run regenerates a self-signed certificate
+ * before it expires, and reminds the operator to renew any other certificate.
+ */
+public final class CertificateReloader implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(CertificateReloader.class);
+
+    private final List<NodeConfig.Tls> configured;
+    private final BackgroundTaskHealth monitor;
+    private final LocalNodeSettingsManager changes;
+    private final Runnable renew;
+    private final FileChangeDetector watch;
+
+    /** A dedicated thread, because a file may be on an unresponsive disk. */
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread newThread = new Thread(task, "certificates");
+        newThread.setDaemon(true);
+        return newThread;
+    });
+
+    /**
+     * Creates a reloader that calls {@code renew} to reload all certificates. The call runs on the thread of
+     * {@link LocalNodeSettingsManager}.
+     */
+    public CertificateReloader(
+            List<NodeConfig.Tls> configured, LocalNodeSettingsManager changes, Runnable renew, MeterRegistry registry) {
+        this.monitor = new BackgroundTaskHealth("certificate-file-watch", registry);
+        this.configured = configured;
+        this.changes = changes;
+        this.renew = renew;
+        this.watch = new FileChangeDetector(this::files);
+    }
+
+    public void start() {
+        long interval = FileChangeDetector.POLL_INTERVAL.toMillis();
+        thread.scheduleWithFixedDelay(this::poll, interval, interval, TimeUnit.MILLISECONDS);
+        thread.scheduleWithFixedDelay(() -> changes.submit(renew), 1, 1, TimeUnit.DAYS);
+    }
+
+    private void poll() {
+        try {
+            if (watch.changed()) {
+                changes.submit(renew);
+            }
+            monitor.succeeded();
+        } catch (RuntimeException failure) {
+            monitor.failed(failure); // Rethrowing the exception would cancel the periodic file check.
+        }
+    }
+
+    /** Reloads the certificates even if no file has changed. Thread-safe. */
+    public void reloadNow() {
+        changes.submit(() -> {
+            renew.run();
+            log.info("certificate files reloaded");
+        });
+    }
+
+    private Collection<Path> files() {
+        List<Path> files = new ArrayList<>();
+        configured.forEach(tls -> files.addAll(tls.files()));
+        LocalNodeSettings state = changes.current();
+        Stream.of(state.certificate(), state.turn().certificate())
+                .filter(Objects::nonNull)
+                .flatMap(installed -> installed.sources().stream())
+                .map(Utf8Input::path)
+                .forEach(files::add);
+        state.domainFiles()
+                .values()
+                .forEach(each -> each.stream().map(Utf8Input::path).forEach(files::add));
+        return files;
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

@@ -1,0 +1,42 @@
+package org.trestle.admin.web.api;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.trestle.admin.web.body.JsonResponses;
+import org.trestle.admin.web.body.JsonRoute;
+import org.trestle.admin.web.body.LazyCachedResponseBody;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.runtime.console.ConsoleCommand;
+
+/** Serves {@code /api/openapi.json}. It needs no authentication because it is identical on all nodes of a release. */
+public final class OpenApiRoute implements JsonRoute {
+    private final LazyCachedResponseBody<String> document;
+
+    /** @param otherPaths writes the descriptions of the paths that are not console commands */
+    public OpenApiRoute(List<ConsoleCommand<?>> commands, JsonResponses.Members otherPaths) {
+        this.document = new LazyCachedResponseBody<>(() -> OpenApiWriter.of(commands, otherPaths));
+    }
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+    }
+
+    @Override
+    public boolean serves(String path) {
+        return path.equals("/api/openapi.json");
+    }
+
+    @Override
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
+        return request.method().equals("GET") || request.method().equals("HEAD")
+                ? document.get().thenApply(json -> JsonResponses.of(HttpResponseStatus.OK, json))
+                : HttpRoute.now(JsonResponses.wrongMethod(request.method(), "GET"));
+    }
+}

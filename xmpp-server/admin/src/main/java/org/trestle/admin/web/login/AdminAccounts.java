@@ -1,0 +1,44 @@
+package org.trestle.admin.web.login;
+
+import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.Operator;
+import org.trestle.auth.accounts.OperatorAccountStore;
+import org.trestle.auth.scram.Credentials;
+import org.trestle.auth.scram.ScramKeys;
+
+/**
+ * Looks up the accounts with administrative access: XMPP users who are administrators, and operator accounts.
+ *
+ * @param passwords the credentials of both kinds of account
+ */
+public record AdminAccounts(Accounts accounts, OperatorAccountStore operators, Credentials passwords) {
+
+    /** Returns the name and role of an account, or null if the account has no administrative access. */
+    @Nullable
+    AdminPrincipal find(String account) {
+        if (account.indexOf('@') >= 0) {
+            return accounts.isAdmin(account) ? new AdminPrincipal(account, Operator.Role.ADMIN) : null;
+        }
+        Operator operator = operators.find(account);
+        return operator == null ? null : new AdminPrincipal(operator.name(), operator.role());
+    }
+
+    /**
+     * Returns a value that changes whenever the password is changed or the account is recreated, because each generates
+     * a new salt. It also changes when all logins of an XMPP account are revoked.
+     */
+    String passwordVersion(String account) {
+        long generation = account.indexOf('@') < 0 ? 0 : accounts.revocations().minGeneration(account);
+        return generation == 0 ? keyVersion(account) : keyVersion(account) + " " + generation;
+    }
+
+    private String keyVersion(String account) {
+        ScramKeys keys = passwords.keys(account);
+        if (keys != null && keys.isComplete()) {
+            return HexFormat.of().formatHex(keys.sha256().salt());
+        }
+        return String.join(" ", passwords.passwordVersions(account));
+    }
+}

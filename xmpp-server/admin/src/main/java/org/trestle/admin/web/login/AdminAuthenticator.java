@@ -1,0 +1,268 @@
+package org.trestle.admin.web.login;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.cookie.Cookie;
+import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Base64;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.web.body.JsonResponses;
+import org.trestle.auth.accounts.Operator;
+import org.trestle.auth.sasl.SaslMechanisms;
+import org.trestle.cluster.api.Tables;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.xmpp.stream.LoginListener;
+
+/** Authenticates and authorizes administrative HTTP requests. Thread-safe. */
+public final class AdminAuthenticator {
+    private static final String BASIC = "basic ";
+
+    private final AdminAccounts callers;
+    private final LoginListener journal;
+    private final HttpPasswordVerifier passwords;
+    private final WebSessionStore sessions;
+    private final ErrorFormat errors;
+
+    /**
+     * The dependencies.
+     *
+     * @param tables stores the login sessions for all nodes
+     * @param serving whether this node has a quorum
+     * @param mechanisms the SASL mechanisms of the client port, whose rate limits also apply here
+     * @param domain the default domain for user names without one; supplies null until a domain is set
+     */
+    public record Dependencies(
+            Tables tables,
+            BooleanSupplier serving,
+            SaslMechanisms mechanisms,
+            AdminAccounts callers,
+            Supplier<@Nullable String> domain,
+            LoginListener journal,
+            InstantSource clock) {}
+
+    public AdminAuthenticator(Dependencies with) {
+        this.callers = with.callers();
+        this.journal = with.journal();
+        this.passwords =
+                new HttpPasswordVerifier(with.mechanisms(), with.callers().operators(), with.domain(), with.journal());
+        this.sessions = new WebSessionStore(with.tables(), with.serving(), with.clock());
+        this.errors = JsonResponses::error;
+    }
+
+    private AdminAuthenticator(AdminAuthenticator original, ErrorFormat errors) {
+        this.callers = original.callers;
+        this.journal = original.journal;
+        this.passwords = original.passwords;
+        this.sessions = original.sessions;
+        this.errors = errors;
+    }
+
+    /**
+     * Returns an authenticator that shares this one's sessions and rate limits, but reports errors in {@code format}
+     * instead of JSON.
+     */
+    public AdminAuthenticator withErrorFormat(ErrorFormat format) {
+        return new AdminAuthenticator(this, format);
+    }
+
+    /** Runs {@code then} if the caller has the required permission, and returns an error response otherwise. */
+    public CompletionStage<HttpRouteResponse> authorize(
+            HttpRequest request,
+            ConsoleCommand.Permission needed,
+            Function<AdminPrincipal, CompletionStage<HttpRouteResponse>> then) {
+        return authorize(request, needed, "log in as an administrator", then);
+    }
+
+    /**
+     * Authorizes a request, with a custom message for missing credentials.
+     *
+     * @param missingCredentialsMessage the error message for a request without credentials
+     */
+    public CompletionStage<HttpRouteResponse> authorize(
+            HttpRequest request,
+            ConsoleCommand.Permission needed,
+            String missingCredentialsMessage,
+            Function<AdminPrincipal, CompletionStage<HttpRouteResponse>> then) {
+        String authorization = request.header(HttpHeaderNames.AUTHORIZATION);
+        String token = authorization == null ? token(request) : null;
+        if (authorization == null && token == null) {
+            return HttpRoute.now(HttpPasswordVerifier.unauthorized(request, errors, missingCredentialsMessage));
+        }
+        if (CsrfGuard.isCrossSite(request, token != null)) {
+            return HttpRoute.now(crossSiteError());
+        }
+        Function<AdminPrincipal, CompletionStage<HttpRouteResponse>> admitted = caller -> {
+            request.reserve().run();
+            return caller.right().covers(needed) ? then.apply(caller) : HttpRoute.now(readOnlyError(caller));
+        };
+        if (token != null) {
+            AdminPrincipal caller = loggedIn(token);
+            return caller == null
+                    ? HttpRoute.now(HttpPasswordVerifier.unauthorized(
+                            request, errors, "this session has expired; log in again"))
+                    : admitted.apply(caller);
+        }
+        String[] credentials = basic(authorization == null ? "" : authorization);
+        return credentials.length < 2
+                ? HttpRoute.now(HttpPasswordVerifier.unauthorized(
+                        request, errors, "the Authorization header must use the Basic scheme"))
+                : check(request, credentials[0], credentials[1], admitted);
+    }
+
+    private CompletionStage<HttpRouteResponse> check(
+            HttpRequest request,
+            String user,
+            String password,
+            Function<AdminPrincipal, CompletionStage<HttpRouteResponse>> then) {
+        return passwords.check(request, user, password, errors, account -> {
+            AdminPrincipal caller = callers.find(account);
+            return caller != null
+                    ? then.apply(caller)
+                    : HttpRoute.now(errors.error(
+                            HttpResponseStatus.FORBIDDEN,
+                            account + " is not an administrator; to make it one, run \"xmpp admin add " + account
+                                    + "\" on the console of a node"));
+        });
+    }
+
+    private HttpRouteResponse readOnlyError(AdminPrincipal caller) {
+        return errors.error(
+                HttpResponseStatus.FORBIDDEN,
+                caller.name() + " has read-only access and cannot make changes or see secrets: its role is "
+                        + caller.role().label());
+    }
+
+    /**
+     * Returns the user name and password, or fewer than two elements if the header is not valid Basic authentication.
+     */
+    private static String[] basic(String authorization) {
+        if (!authorization.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
+            return new String[0];
+        }
+        try {
+            byte[] decoded = Base64.getDecoder()
+                    .decode(authorization.substring(BASIC.length()).trim());
+            return new String(decoded, StandardCharsets.UTF_8).split(":", 2);
+        } catch (IllegalArgumentException notBase64) {
+            return new String[0];
+        }
+    }
+
+    /** Starts a session and sets its cookie in the response. */
+    CompletionStage<HttpRouteResponse> logIn(HttpRequest request, String user, String password) {
+        if (CsrfGuard.isCrossSite(request, false)) {
+            return HttpRoute.now(crossSiteError());
+        }
+        return check(request, user, password, caller -> {
+            if (caller.role() == Operator.Role.API) {
+                return HttpRoute.now(errors.error(
+                        HttpResponseStatus.FORBIDDEN,
+                        caller.name() + " is an API account and must send its password with each request"));
+            }
+            journal.admitted(request.client(), caller.name(), request.secure());
+            return sessions.begin(caller.name(), callers.passwordVersion(caller.name()))
+                    .thenApply(newSession -> JsonResponses.of(HttpResponseStatus.OK, json -> {
+                                writeCaller(caller, json);
+                                if (!newSession.replicated()) {
+                                    json.writeStringField(
+                                            "note",
+                                            "the session could not be replicated, so you are logged in on this node only");
+                                }
+                            })
+                            .with(
+                                    HttpHeaderNames.SET_COOKIE,
+                                    cookie(request, newSession.token(), WebSessionStore.LIFETIME)));
+        });
+    }
+
+    /** Writes the caller's name and role for the web page. */
+    static void writeCaller(AdminPrincipal caller, JsonGenerator json) throws IOException {
+        json.writeBooleanField("success", true);
+        json.writeStringField("user", caller.name());
+        json.writeStringField("role", caller.role().label());
+    }
+
+    /** Ends the request's session, if there is one. */
+    CompletionStage<HttpRouteResponse> logOut(HttpRequest request) {
+        String token = token(request);
+        if (token == null) {
+            return HttpRoute.now(loggedOut(request));
+        }
+        return CsrfGuard.isCrossSite(request, true)
+                ? HttpRoute.now(crossSiteError())
+                : sessions.end(token)
+                        .handle((done, failed) -> failed == null ? loggedOut(request) : logoutNotCommitted(request));
+    }
+
+    private static HttpRouteResponse loggedOut(HttpRequest request) {
+        return JsonResponses.of(HttpResponseStatus.OK, json -> json.writeBooleanField("success", true))
+                .with(HttpHeaderNames.SET_COOKIE, cookie(request, "", Duration.ZERO));
+    }
+
+    /**
+     * Returns the error response for a logout that the cluster could not commit. The response clears the browser's
+     * cookie, but the session remains valid for anyone who has a copy of that cookie.
+     */
+    private HttpRouteResponse logoutNotCommitted(HttpRequest request) {
+        return errors.error(
+                        HttpResponseStatus.SERVICE_UNAVAILABLE,
+                        "this browser is logged out, but the cluster could not record the logout; the "
+                                + "session expires after " + WebSessionStore.LIFETIME.toHours()
+                                + " hours, or immediately if you change the password")
+                .with(HttpHeaderNames.SET_COOKIE, cookie(request, "", Duration.ZERO));
+    }
+
+    /**
+     * Returns the session's owner, or null if the session has ended, the account has lost access or its password has
+     * changed.
+     */
+    private @Nullable AdminPrincipal loggedIn(String token) {
+        WebSessionStore.Session session = sessions.find(token);
+        return session == null || !callers.passwordVersion(session.jid()).equals(session.password())
+                ? null
+                : callers.find(session.jid());
+    }
+
+    private HttpRouteResponse crossSiteError() {
+        return errors.error(
+                HttpResponseStatus.FORBIDDEN,
+                "this may be a cross-site request; scripts must add the header \"X-Trestle: 1\"");
+    }
+
+    private static @Nullable String token(HttpRequest request) {
+        String name = name(request);
+        return request.headers().getAll(HttpHeaderNames.COOKIE).stream()
+                .flatMap(line -> ServerCookieDecoder.STRICT.decodeAll(line).stream())
+                .filter(cookie -> cookie.name().equals(name))
+                .map(Cookie::value)
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static String cookie(HttpRequest request, String token, Duration lifetime) {
+        return name(request) + "=" + token + "; Path=/; Max-Age=" + lifetime.toSeconds()
+                + "; Secure; HttpOnly; SameSite=Strict";
+    }
+
+    /**
+     * Returns the cookie name. It includes the port because browsers send a cookie to all ports of a host, each of
+     * which may belong to a different node.
+     */
+    private static String name(HttpRequest request) {
+        String host = request.host();
+        int port = host.lastIndexOf(':');
+        return "__Host-trestle" + (port > host.lastIndexOf(']') ? "-" + host.substring(port + 1) : "");
+    }
+}

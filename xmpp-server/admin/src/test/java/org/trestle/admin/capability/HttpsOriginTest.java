@@ -1,0 +1,33 @@
+package org.trestle.admin.capability;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.security.cert.X509Certificate;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.pki.TestCa;
+
+final class HttpsOriginTest {
+    @ParameterizedTest
+    @CsvSource({
+        "example.com, xmpp.example.com example.com, , example.com",
+        "example.com, example.com 192.0.2.1, , 192.0.2.1",
+        "example.com, *.example.com xmpp.example.com, , xmpp.example.com",
+        "example.com, *.example.com, , 192.0.2.1",
+        "example.com, example.com, node1.example.com, node1.example.com",
+        "bücher.example, xn--bcher-kva.example, , xn--bcher-kva.example"
+    })
+    void linksNameAHostThatTheCertificateCovers(
+            String domain, String certified, @Nullable String publicName, String expected) throws Exception {
+        X509Certificate certificate = TestCa.root("Test CA")
+                .issue(new TestCa.CertificateSpec("CN=node", certified.split(" ")))
+                .certificate();
+        NodeAddress address = new NodeAddress("192.0.2.1", 5222);
+        HttpsOrigin origin = new HttpsOrigin(
+                new NodeConfig.Identity("node1", address, address, publicName, 8443), () -> null, host -> certificate);
+        assertEquals("https://" + expected + ":8443", origin.certified(domain));
+    }
+}

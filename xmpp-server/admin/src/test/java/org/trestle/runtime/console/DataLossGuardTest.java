@@ -1,0 +1,91 @@
+package org.trestle.runtime.console;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.store.replica.StoreFixture;
+
+final class DataLossGuardTest extends StoreFixture {
+
+    private static final ConsoleRequest PLAIN = new ConsoleRequest(List.of(), Map.of(), null);
+    private static final ConsoleRequest FORCED = new ConsoleRequest(List.of(), Map.of("--force", ""), null);
+
+    @Test
+    void onlyAKnownEmptyLossPassesWithoutForce() throws Exception {
+        start(1);
+        Cluster node = cluster.node(0).cluster;
+        DataLoss loss = DataLoss.of(1, "file", "files").and(0, "room", "rooms").and(2, "message", "messages");
+        DataLossGuard.Estimator unknown = () -> {
+            throw new ConsoleException(ErrorCategory.BUSY, "the database is down");
+        };
+
+        assertEquals(DataLoss.NONE, DataLossGuard.check(node, PLAIN, () -> DataLoss.of(0, "file", "files")));
+        assertEquals(
+                "this would permanently delete 1 file and 2 messages. Nothing was changed; repeat the command with --force",
+                assertThrows(ConsoleException.class, () -> DataLossGuard.check(node, PLAIN, () -> loss))
+                        .getMessage());
+        assertEquals(loss, DataLossGuard.check(node, FORCED, () -> loss));
+        assertTrue(assertThrows(ConsoleException.class, () -> DataLossGuard.check(node, PLAIN, unknown))
+                .getMessage()
+                .contains("the database is down"));
+        assertEquals(
+                "an unknown amount of data",
+                DataLossGuard.check(node, FORCED, unknown).describe());
+    }
+
+    @Test
+    void operationsOnDifferentNodesNeverOverlap() throws Exception {
+        start(3);
+        AtomicInteger running = new AtomicInteger();
+        ExecutorService operators = Executors.newFixedThreadPool(3);
+        try {
+            List<Future<Integer>> overlaps = new ArrayList<>();
+            for (int i = 0; i < 9; i++) {
+                Cluster node = cluster.node(i % 3).cluster;
+                overlaps.add(operators.submit(() -> DestructiveOperationLock.run(node, "test", () -> {
+                    int others = running.getAndIncrement();
+                    Await.appliedEverywhere(node, node.tables().barrier());
+                    return others + running.decrementAndGet();
+                })));
+            }
+            for (Future<Integer> overlap : overlaps) {
+                assertEquals(0, overlap.get());
+            }
+        } finally {
+            operators.shutdown();
+        }
+    }
+
+    @Test
+    void theLockExpiresWhenItsHolderRestarts() throws Exception {
+        start(2);
+        String result = DestructiveOperationLock.run(cluster.node(1).cluster, "first", () -> {
+            Await.done(CompletableFuture.runAsync(this::restartSecondNode), Await.CHANGE_TIMEOUT);
+            return DestructiveOperationLock.run(cluster.node(0).cluster, "second", () -> "taken over");
+        });
+
+        assertEquals("taken over", result);
+    }
+
+    private void restartSecondNode() {
+        try {
+            cluster.node(1).stop();
+        } catch (InterruptedException interrupted) {
+            throw new AssertionError(interrupted);
+        }
+        cluster.node(1).start();
+    }
+}

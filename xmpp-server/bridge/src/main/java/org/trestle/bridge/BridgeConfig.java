@@ -1,0 +1,96 @@
+package org.trestle.bridge;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.DomainName;
+import org.trestle.runtime.config.Options;
+
+/**
+ * The {@code trestle.bridge} options. A node ignores them, so the domain and the secret are null unless they are set.
+ *
+ * @param domain the bridge's component domain
+ * @param nodes the component ports of the nodes, in order of preference
+ * @param fingerprints the trusted node certificates, as lower-case hexadecimal SHA-256 hashes
+ * @param janus the Janus program
+ * @param participants the maximum number of participants in a call through Janus
+ * @param data the directory for generated files, or null for the default
+ */
+public record BridgeConfig(
+        @Nullable String domain,
+        @Nullable String secret,
+        List<NodeAddress> nodes,
+        List<String> fingerprints,
+        MediaChoice media,
+        Path janus,
+        int participants,
+        @Nullable Path data) {
+    /**
+     * How the bridge carries media: through the Janus media server, or directly between the participants (mesh).
+     * {@code AUTO} selects Janus if it can run on this host, and the mesh otherwise.
+     */
+    public enum MediaChoice {
+        AUTO,
+        JANUS,
+        MESH
+    }
+
+    /**
+     * The highest value of the option for participants per call. In a larger call, the SDP that lists all streams for
+     * one receiver would exceed its size limit.
+     */
+    private static final int MAX_PARTICIPANTS = 50;
+
+    private static final int COMPONENT_PORT = 5223;
+    private static final String DOMAIN = "the call bridge's name followed by the XMPP domain, such as cb1.example.com";
+    private static final String NODES =
+            "a list of addresses, such as [\"xmpp1.example.com:5223\", \"xmpp2.example.com\"]";
+
+    private static final String FINGERPRINTS = "a list of SHA-256 fingerprints, each of 64 hexadecimal digits";
+
+    public static BridgeConfig read(Options options) throws ConfigurationException {
+        List<NodeAddress> nodes =
+                options.list("trestle.bridge.nodes", NODES, text -> NodeAddress.parse(text, COMPONENT_PORT));
+        if (nodes.isEmpty()) {
+            throw options.invalid("trestle.bridge.nodes", NODES);
+        }
+        return new BridgeConfig(
+                domain(options),
+                options.textOrNull("trestle.bridge.secret"),
+                nodes.stream().distinct().toList(),
+                options.list("trestle.bridge.fingerprints", FINGERPRINTS, BridgeConfig::fingerprint),
+                options.choice("trestle.bridge.media", MediaChoice.class),
+                options.path("trestle.bridge.janus"),
+                options.count("trestle.bridge.participants", 2, MAX_PARTICIPANTS),
+                options.pathOrNull("trestle.bridge.data"));
+    }
+
+    private static String fingerprint(String text) {
+        String digits = text.replace(":", "").toLowerCase(Locale.ROOT);
+        if (!digits.matches("[0-9a-f]{64}")) {
+            throw new IllegalArgumentException("invalid fingerprint");
+        }
+        return digits;
+    }
+
+    private static @Nullable String domain(Options options) throws ConfigurationException {
+        String text = options.textOrNull("trestle.bridge.domain");
+        try {
+            if (text == null || text.contains(".")) {
+                return text == null ? null : DomainName.of(text);
+            }
+        } catch (IllegalArgumentException wrong) {
+            throw options.invalid("trestle.bridge.domain", DOMAIN + wrong.getMessage());
+        }
+        throw options.invalid("trestle.bridge.domain", DOMAIN);
+    }
+
+    /** Omits the secret. */
+    @Override
+    public String toString() {
+        return "BridgeConfig[" + domain + ", " + nodes + "]";
+    }
+}

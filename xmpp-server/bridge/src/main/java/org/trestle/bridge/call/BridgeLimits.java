@@ -1,0 +1,80 @@
+package org.trestle.bridge.call;
+
+import java.util.function.LongSupplier;
+import org.trestle.bridge.link.BridgeClusterLink;
+import org.trestle.cluster.budget.KeyedRateLimiter;
+import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.protocol.jid.Jid;
+
+/**
+ * The bridge's rate limits. Input is charged to the sender's account. Output is charged to the space, by its size,
+ * because all calls share one queue to the nodes and guest accounts cost nothing.
+ */
+final class BridgeLimits {
+    /** While more than this is unacknowledged, each space may add only {@link LimitedRate#CALL_OUTPUT_IN_BACKLOG}. */
+    static final int BACKLOG_BYTES = 2 << 20;
+
+    /** The rest of the queue is kept for heartbeats, pings, arrivals and departures. */
+    private static final int MAX_OPTIONAL_BYTES = 6 << 20;
+
+    /** An estimate of a stanza's addresses and tags. */
+    private static final int ENVELOPE_BYTES = 250;
+
+    private final BridgeClusterLink link;
+    private final KeyedRateLimiter stanzas;
+    private final KeyedRateLimiter broadcasts;
+    private final KeyedRateLimiter invalid;
+    private final KeyedRateLimiter chatBytes;
+    private final KeyedRateLimiter bytesInBacklog;
+
+    BridgeLimits(BridgeClusterLink link, LongSupplier nanoTime) {
+        this.link = link;
+        this.stanzas = new KeyedRateLimiter(LimitedRate.BRIDGE_STANZAS, nanoTime);
+        this.broadcasts = new KeyedRateLimiter(LimitedRate.CALL_BROADCASTS, nanoTime);
+        this.invalid = new KeyedRateLimiter(LimitedRate.BRIDGE_INVALID_REQUESTS, nanoTime);
+        this.chatBytes = new KeyedRateLimiter(LimitedRate.CALL_CHAT_BYTES, nanoTime);
+        this.bytesInBacklog = new KeyedRateLimiter(LimitedRate.CALL_OUTPUT_IN_BACKLOG, nanoTime);
+    }
+
+    boolean admitsStanza(Jid sender, int weight) {
+        return stanzas.tryAcquire(key(sender), weight);
+    }
+
+    boolean admitsBroadcast(Jid sender) {
+        return broadcasts.tryAcquire(key(sender));
+    }
+
+    void countInvalid(Jid sender) {
+        invalid.tryAcquire(key(sender));
+    }
+
+    boolean hasSentTooManyInvalid(Jid sender) {
+        return !invalid.admits(key(sender), 1);
+    }
+
+    /** Charges a call for a chat message to all its participants. */
+    boolean admitsChat(HostedCall call, int contentBytes) {
+        int copies = call.participants().size();
+        return admitsOutput(call, copies, contentBytes)
+                && chatBytes.tryAcquire(Principal.space(call.space()), (long) copies * (contentBytes + ENVELOPE_BYTES));
+    }
+
+    /** Returns whether a participant's request may add stanzas to the queue. In a backlog, the busiest calls are refused. */
+    boolean admitsOutput(HostedCall call, int copies, int contentBytes) {
+        long backlog = link.backlogBytes();
+        long bytes = (long) copies * (contentBytes + ENVELOPE_BYTES);
+        return backlog <= BACKLOG_BYTES
+                || (backlog + bytes <= MAX_OPTIONAL_BYTES
+                        && bytesInBacklog.tryAcquire(Principal.space(call.space()), bytes));
+    }
+
+    /** Returns whether the queue has room for an error reply, which anybody can provoke. */
+    boolean admitsRefusal() {
+        return link.backlogBytes() < MAX_OPTIONAL_BYTES;
+    }
+
+    private static String key(Jid sender) {
+        return sender.bare().toString();
+    }
+}

@@ -1,0 +1,125 @@
+package org.trestle.bridge.janus;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.trestle.bridge.janus.api.JanusSession;
+
+/** What happens to a call when Janus, one of its connections or a page fails. */
+final class JanusRecoveryTest {
+    private final JanusCallFixture call = new JanusCallFixture();
+
+    private int rejoins(String user) {
+        return call.received(user, "rejoin").size();
+    }
+
+    @Test
+    void participantsRejoinAtOnceAndWaitForTheNextJanus() {
+        call.connect("ann");
+        call.connect("ben");
+        call.janus.session.close("killed");
+        assertEquals(List.of(1, 1), List.of(rejoins("ann"), rejoins("ben")));
+        call.join("ann", true);
+        assertEquals("pending", call.publish("ann", SampleSdp.OFFER));
+        call.startJanus();
+        assertEquals(1, call.janus.bodies("create").size());
+        assertEquals(
+                "answer for " + call.feed("ann"),
+                call.received("ann", "answer").get(1).text());
+    }
+
+    @Test
+    void idleJanusIsKeptAliveButAHungOneIsGivenUp() {
+        call.connect("ann");
+        call.advance(Duration.ofMinutes(1));
+        assertTrue(call.janus.ofType("keepalive").size() > 1);
+        assertEquals(0, rejoins("ann"));
+        call.janus.hung = true;
+        call.advance(JanusSession.ANSWER_TIMEOUT.plusSeconds(3));
+        assertEquals(1, rejoins("ann"));
+    }
+
+    @Test
+    void newCallsUseTheMeshOnlyWhileJanusCannotStart() {
+        call.janus.session.close("killed");
+        assertEquals("janus", call.backend.mode());
+        call.backend.failedToStart();
+        assertEquals("mesh 6", call.backend.mode() + " " + call.backend.capacity());
+        call.startJanus();
+        assertEquals("janus 12", call.backend.mode() + " " + call.backend.capacity());
+    }
+
+    @Test
+    void aRunningCallFallsBackToTheMeshOnlyWhenJanusCannotRestart() {
+        call.connect("ann");
+        call.janus.session.close("killed");
+        call.registry.closeLostCalls();
+        call.join("ann", true);
+        assertEquals("pending", call.publish("ann", SampleSdp.OFFER), "the call waits for Janus");
+
+        call.backend.failedToStart();
+        call.registry.closeLostCalls();
+        call.join("ann", true);
+        assertEquals("service-unavailable", call.publish("ann", SampleSdp.OFFER), "a mesh call has no such request");
+    }
+
+    @Test
+    void lostConnectionAffectsOnlyItsParticipant() {
+        call.connect("ann");
+        call.connect("ben");
+        call.janus.event(call.feed("ben"), "hangup", Map.of("reason", "ICE failed"));
+        assertEquals(List.of(0, 1), List.of(rejoins("ann"), rejoins("ben")));
+    }
+
+    @Test
+    void pageThatDoesNotAnswerAnOfferIsAskedToRejoin() {
+        call.connect("ann");
+        call.connect("ben");
+        call.answer("ann");
+        call.advance(FeedSubscription.ANSWER_TIMEOUT);
+        assertEquals(List.of(0, 1), List.of(rejoins("ann"), rejoins("ben")));
+    }
+
+    @Test
+    void subscriptionIsRetriedWithoutAFeedThatHasJustEnded() {
+        call.connect("ben");
+        call.connect("cyd");
+        call.answer("ben");
+        call.join("ann", true);
+        call.janus.hung = true;
+        call.publish("ann", SampleSdp.OFFER);
+        call.leave("cyd");
+        call.janus.refusals.put("join", 428);
+        call.janus.hung = false;
+        call.janus.answerAll();
+        assertEquals(0, rejoins("ann"));
+        assertEquals(
+                call.feed("ben"),
+                call.received("ann", "offer").get(0).children().get(0).attribute("feed"));
+        assertEquals(3, call.received("ann", "offer").get(0).children().size(), "two streams and the SDP");
+    }
+
+    @Test
+    void feedThatJanusForgetsBeforeItReportsTheEndCostsOthersNoRejoin() {
+        call.connect("ben");
+        call.connect("cyd");
+        call.janus.refusals.put("join", 428);
+        call.connect("ann");
+        call.janus.event(call.feed("cyd"), "hangup", Map.of("reason", "ICE failed"));
+        call.advance(Duration.ofSeconds(1));
+        assertEquals(0, rejoins("ann"));
+        assertEquals(3, call.received("ann", "offer").get(0).children().size(), "two streams and the SDP");
+    }
+
+    @Test
+    void offerThatJanusRejectsIsABadRequest() {
+        call.join("ann", true);
+        call.janus.refusals.put("joinandconfigure", 437);
+        assertEquals("bad-request", call.publish("ann", SampleSdp.OFFER));
+        assertEquals(1, call.janus.ofType("detach").size());
+    }
+}

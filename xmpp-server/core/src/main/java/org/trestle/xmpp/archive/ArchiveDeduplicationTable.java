@@ -1,0 +1,67 @@
+package org.trestle.xmpp.archive;
+
+import java.nio.ByteBuffer;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.Row;
+import org.trestle.protocol.jid.Jid;
+
+/**
+ * The replicated table that prevents duplicates in archives. For each sending session, it holds the sequence number of
+ * the last archived message. The state machine archives a message only if its sequence number is later than the stored
+ * one. A message that a client resends after a failover is therefore archived only once, even if the session's previous
+ * node commits it concurrently.
+ *
+ * <p>A client's row is keyed by account, channel ({@link #ACCOUNTS} or {@link #ROOMS}) and session ID. The row for a
+ * stream from another server is keyed by the stream alone.
+ */
+public final class ArchiveDeduplicationTable {
+    public static final String TABLE = "archive-senders";
+
+    // A session has two rows in this table, called channels: one for its messages to accounts, and one for its messages
+    // to rooms. One row would not suffice, because messages are committed in order only within each of the two kinds.
+    public static final char ACCOUNTS = 'a';
+    public static final char ROOMS = 'r';
+
+    private static final String STREAM_PREFIX = "/s";
+
+    private ArchiveDeduplicationTable() {}
+
+    /**
+     * Makes {@code change} conditional, so that a resent message is not archived twice. The change is applied only if
+     * the message's sequence number, {@code number}, is later than that of the session's last archived message. Senders
+     * that cannot fail over and resend pass 0, which adds no condition.
+     */
+    public static void requireNew(Change.Builder change, Jid sender, String session, char channel, int number) {
+        requireNew(change, sender.bare() + "/" + channel + session, number);
+    }
+
+    /** Like {@link #requireNew}, for a message on a resumable stream from another server. */
+    public static void requireNewOnStream(Change.Builder change, String stream, int number) {
+        requireNew(change, STREAM_PREFIX + stream, number);
+    }
+
+    private static void requireNew(Change.Builder change, String key, int number) {
+        if (number != 0) {
+            byte[] value = ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
+            change.put(TABLE, key, value, Change.EARLIER_NUMBER);
+        }
+    }
+
+    /**
+     * Returns whether a row can be deleted, because its client session has ended or its server-to-server stream has
+     * long been idle.
+     *
+     * @param oldIndex a Raft log index so old that no remote server will resend a message that was committed before it
+     */
+    public static boolean isObsolete(Row row, ClusterSessionDirectory directory, long oldIndex) {
+        String key = row.key();
+        if (key.startsWith(STREAM_PREFIX)) {
+            return row.version() <= oldIndex;
+        }
+        int slash = key.indexOf('/');
+        String session = key.substring(slash + 2);
+        return directory.bindings(key.substring(0, slash)).stream()
+                .noneMatch(binding -> binding.session().equals(session));
+    }
+}

@@ -1,0 +1,250 @@
+package org.trestle.xmpp.component;
+
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.EndpointStanzaSequencerAdapter;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
+import org.trestle.xmpp.stream.StanzaWrittenListener;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.XmppStream;
+
+/**
+ * One connection of a component. Both the active connection and standby connections may send. Stanzas must be from the
+ * component's own domain, and those without a {@code to} address are for the server.
+ */
+final class ComponentConnection extends Endpoint implements StanzaWrittenListener {
+    private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
+
+    private final String name;
+    private final DomainJid domain;
+    private final DomainJid server;
+    private final Components components;
+    private final PendingSocketWriteQueue unwritten = new PendingSocketWriteQueue(memory());
+    private final DuplicateFilter duplicateFilter = new DuplicateFilter(true);
+    private final ComponentStanzaAckCounter sequence;
+    private final SenderStanzaSequencer order =
+            new SenderStanzaSequencer(context().router().paths(), loop(), false);
+    private final SenderStanzaSequencer.Sender inbound = new EndpointStanzaSequencerAdapter(
+            this, stanza -> context().router().route(stanza, this), this::pending);
+    private int pings;
+
+    /**
+     * Whether this connection has been sent a stanza from a client or another component. If so, the router must be
+     * notified when the connection closes; the flag is reset after that notification.
+     */
+    private boolean inUse;
+
+    private boolean disconnected;
+    private boolean finished;
+    private boolean removedFromDirectory;
+    private boolean closeAnnounced;
+
+    /**
+     * @param name the name of the call bridge
+     * @param server the local domain of which {@code domain} is a subdomain
+     */
+    ComponentConnection(
+            String id, String name, DomainJid domain, DomainJid server, XmppStream stream, Components components) {
+        super(id, Priority.RESERVED, stream, components.context());
+        this.name = name;
+        this.domain = domain;
+        this.server = server;
+        this.components = components;
+        this.sequence = new ComponentStanzaAckCounter(this, context().replication());
+        stream.watch(this);
+    }
+
+    String name() {
+        return name;
+    }
+
+    @Override
+    public DomainJid address() {
+        return domain;
+    }
+
+    /**
+     * Returns the key under which the presence delivered to this connection is tracked. All connections of a component
+     * share the key, so that the tracked presence survives a switch to another connection.
+     */
+    @Override
+    public String audience() {
+        return COMPONENT_AUDIENCE + domain;
+    }
+
+    @Override
+    public void stanza(Stanza stanza) {
+        if (isClosed()) {
+            return;
+        }
+        Jid from = stanza.from();
+        if (from != null && !from.domain().equals(domain.domain())) {
+            context().meters().invalidFrom();
+            end(StreamError.of(
+                    StreamError.Condition.INVALID_FROM,
+                    "this stream belongs to " + domain + " and cannot send as " + from));
+            return;
+        }
+
+        Stanza stamped = from == null ? stanza.withFrom(domain) : stanza;
+        Stanza addressed = stamped.to() == null ? stamped.withTo(server) : stamped;
+        if (addressed instanceof Iq iq
+                && iq.isRequest()
+                && server.equals(iq.to())
+                && ComponentStanzaAckCounter.NAMESPACE.equals(iq.content().firstNamespace())) {
+            sequence.handleRequest(iq);
+        } else {
+            sequence.next();
+            order.receive(addressed, inbound);
+        }
+    }
+
+    /**
+     * Called for an inbound stanza that the stream handled itself, for example by rejecting it. The stanza counter
+     * still advances, to stay in step with the component's own count.
+     */
+    @Override
+    public void answered(@Nullable Stanza reply) {
+        sequence.next();
+        super.answered(reply);
+    }
+
+    @Override
+    protected SenderStanzaSequencer order() {
+        return order;
+    }
+
+    @Override
+    public String sequenceId() {
+        SenderStanzaSequencer.StreamPosition deferred = order.deferredPosition();
+        return deferred == null ? sequence.name() : deferred.sequenceId();
+    }
+
+    @Override
+    public void deferAckUntil(CompletionStage<?> written) {
+        if (!order.track(written)) {
+            sequence.deferAckUntil(written);
+        }
+    }
+
+    @Override
+    public int sequenceNumber() {
+        SenderStanzaSequencer.StreamPosition deferred = order.deferredPosition();
+        if (deferred != null) {
+            return deferred.sequenceNumber();
+        }
+        return context().replication().hasStandby() ? sequence.number() : 0;
+    }
+
+    @Override
+    public boolean isNew(String sender, int number) {
+        return duplicateFilter.isNew(sender, number);
+    }
+
+    @Override
+    protected boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
+        if (!super.write(stanza, source, copy, origin)) {
+            return false;
+        }
+        unwritten.add(stanza, source);
+        inUse |= source != null;
+        return true;
+    }
+
+    @Override
+    protected long stateBytes() {
+        return duplicateFilter.footprint();
+    }
+
+    @Override
+    public void recordSkipped(StanzaSource source) {
+        unwritten.skip(source);
+        components.delivery().sendReceipts();
+    }
+
+    @Override
+    public void written(int stanzas) {
+        unwritten.written(stanzas);
+        components.delivery().sendReceipts();
+        finish();
+    }
+
+    @Override
+    public void connectionClosed() {
+        disconnected = true;
+        finish();
+    }
+
+    /**
+     * Finishes closing the connection. Once nothing more can be written to its socket, the stanzas that are still
+     * unwritten are rerouted.
+     */
+    private void finish() {
+        if (inUse && !finished && !isOpen()) {
+            inUse = false;
+            components.delivery().componentConnectionClosing(domain.domain(), id(), loop());
+        }
+        if (!finished && !isOpen() && (disconnected || unwritten.isEmpty())) {
+            finished = true;
+            unwritten.drain((stanza, source) -> components.delivery().rerouteUnwritten(stanza, source, id()));
+        }
+        announceClosed();
+    }
+
+    /** Called when every node has applied the removal of this connection from the directory. Thread-safe. */
+    void removedFromDirectory() {
+        onLoop(() -> {
+            removedFromDirectory = true;
+            announceClosed();
+        });
+    }
+
+    private void announceClosed() {
+        if (finished && removedFromDirectory && !closeAnnounced) {
+            closeAnnounced = true;
+            components.delivery().componentConnectionClosed(id());
+        }
+    }
+
+    /**
+     * Ends the stream gracefully, after every node has applied its removal from the directory; see {@link #closeGracefully}.
+     * Thread-safe.
+     */
+    void closeAfterDrain(StreamError error) {
+        onLoop(() -> {
+            closeGracefully(error);
+            removedFromDirectory = true;
+            finish();
+        });
+    }
+
+    @Override
+    public void ping() {
+        deliver(Iq.of(Iq.Type.GET, server, domain, "alive-" + ++pings, PING), null);
+    }
+
+    @Override
+    protected void onClosed() {
+        if (!stream().endedByPeer()) {
+            components.delivery().componentDisconnected(domain.domain());
+        }
+        finish();
+        // Removing the connection withdraws the component's presence, which must not overtake its last stanzas.
+        order.whenIdle(() -> components.removeClosed(this));
+    }
+
+    @Override
+    public String toString() {
+        return domain + " (" + id() + ')';
+    }
+}

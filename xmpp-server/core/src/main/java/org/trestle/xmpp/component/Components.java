@@ -1,0 +1,229 @@
+package org.trestle.xmpp.component;
+
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.auth.callbridge.HandshakeResult;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.EndpointContext;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.PendingUnbinds;
+import org.trestle.xmpp.route.component.ComponentDelivery;
+import org.trestle.xmpp.stream.LoginListener;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.XmppStream;
+import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
+import org.trestle.xmpp.stream.component.ComponentStreamBackend;
+
+/**
+ * Authenticates and registers the component connections of this node. A call bridge {@code cb1} connects as
+ * {@code cb1.<a local domain>} with its own secret. Each of its connections, on any node, has a directory entry, and
+ * the newest one is active.
+ */
+public final class Components implements ComponentStreamBackend, AutoCloseable {
+    /** The maximum number of connections of one component in the whole cluster. */
+    public static final int MAX_CONNECTIONS = 32;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Components.class);
+
+    private final Cluster cluster;
+    private final ComponentNames names;
+    private final Endpoints endpoints;
+    private final PendingUnbinds unbinds;
+    private final EndpointContext context;
+    private final ComponentDelivery delivery;
+    private final ListenerRegistration directorySubscription;
+    private final ListenerRegistration revocationSubscription;
+    private final SecureRandom random = new SecureRandom();
+    private final AtomicInteger count = new AtomicInteger();
+    private volatile boolean open = true;
+
+    public Components(
+            Cluster cluster,
+            ComponentNames names,
+            Endpoints endpoints,
+            PendingUnbinds unbinds,
+            EndpointContext context,
+            ComponentDelivery delivery) {
+        this.cluster = cluster;
+        this.names = names;
+        this.endpoints = endpoints;
+        this.unbinds = unbinds;
+        this.context = context;
+        this.delivery = delivery;
+        this.directorySubscription = cluster.directory().listen(new ClusterSessionDirectory.Listener() {
+            @Override
+            public void detached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
+                onDetached(attachment, cause);
+            }
+        });
+        this.revocationSubscription = names.callBridges().onRevoked(this::revoked);
+    }
+
+    ComponentDelivery delivery() {
+        return delivery;
+    }
+
+    EndpointContext context() {
+        return context;
+    }
+
+    /** Returns the number of component connections on this node. */
+    public int size() {
+        return count.get();
+    }
+
+    @Override
+    public boolean accepting() {
+        return open && cluster.serving();
+    }
+
+    @Override
+    public LoginListener logins() {
+        return context.logins().ofComponents();
+    }
+
+    @Override
+    public CompletionStage<ComponentHandshakeResult> handshake(
+            XmppStream stream, String domain, String streamId, String digest) {
+        if (!accepting()) {
+            return refused(StreamError.Condition.SYSTEM_SHUTDOWN, "this node has no cluster; connect to another node");
+        }
+        String name = names.name(domain);
+        if (name == null) {
+            reportRefusal(
+                    stream,
+                    domain,
+                    "unknown-domain",
+                    "a component connects directly below a domain of this server ("
+                            + String.join(", ", new TreeSet<>(names.domains().all())) + ")");
+            return refused(StreamError.Condition.HOST_UNKNOWN, "a call bridge connects as name.domain");
+        }
+        HandshakeResult authentication = names.callBridges().check(name, streamId, digest);
+        if (!(authentication instanceof HandshakeResult.Accepted)) {
+            ClusterStatus status = cluster.status();
+            String explanation = authentication.description();
+            reportRefusal(
+                    stream,
+                    domain,
+                    authentication.label(),
+                    explanation + (explanation.endsWith(".") ? "" : ".") + " Nodes agree: " + status.votersUp() + "/"
+                            + status.voters() + ".");
+            return refused(StreamError.Condition.NOT_AUTHORIZED, null);
+        }
+        if (cluster.directory().attachments(domain).size() >= MAX_CONNECTIONS) {
+            String full = domain + " has " + MAX_CONNECTIONS + " connections, no more are allowed";
+            reportRefusal(stream, domain, "too-many-connections", full);
+            return refused(StreamError.Condition.RESOURCE_CONSTRAINT, full);
+        }
+        return attach(stream, name, domain);
+    }
+
+    private void reportRefusal(XmppStream stream, String domain, String cause, String explanation) {
+        logins().refused(stream.peer(), domain, cause, explanation);
+    }
+
+    private static CompletionStage<ComponentHandshakeResult> refused(
+            StreamError.Condition condition, @Nullable String text) {
+        return CompletableFuture.completedFuture(
+                new ComponentHandshakeResult.Refused(new StreamError(condition, text, null)));
+    }
+
+    private CompletionStage<ComponentHandshakeResult> attach(XmppStream stream, String name, String domain) {
+        byte[] bytes = new byte[8];
+        random.nextBytes(bytes);
+        String id = cluster.self() + "." + HexFormat.of().formatHex(bytes);
+        DomainJid server = DomainJid.of(domain.substring(name.length() + 1));
+        ComponentConnection connection = new ComponentConnection(id, name, DomainJid.of(domain), server, stream, this);
+        endpoints.add(connection);
+        count.incrementAndGet();
+        CompletableFuture<ComponentHandshakeResult> result = new CompletableFuture<>();
+        cluster.directory()
+                .attach(domain, id)
+                .whenComplete((attached, failed) ->
+                        connection.onLoop(() -> result.complete(attached(connection, failed == null))));
+        return result;
+    }
+
+    private ComponentHandshakeResult attached(ComponentConnection connection, boolean done) {
+        if (done && !connection.isClosed()) {
+            LOG.info(
+                    "component={} peer={} connected",
+                    connection.address(),
+                    connection.stream().peer());
+            return new ComponentHandshakeResult.Accepted(connection);
+        }
+        connection.closed();
+        detach(connection);
+        return new ComponentHandshakeResult.Refused(
+                StreamError.of(StreamError.Condition.INTERNAL_SERVER_ERROR, "the cluster did not answer; try again"));
+    }
+
+    /** Unregisters a closed connection. Called once per connection, on its event loop. */
+    void removeClosed(ComponentConnection connection) {
+        endpoints.remove(connection);
+        count.decrementAndGet();
+        LOG.info(
+                "component={} peer={} disconnected",
+                connection.address(),
+                connection.stream().peer());
+        detach(connection);
+    }
+
+    private void detach(ComponentConnection connection) {
+        String domain = connection.address().domain();
+        unbinds.unbind(
+                connection.id(),
+                () -> cluster.directory()
+                        .detach(domain, connection.id())
+                        .thenCompose(done -> cluster.tables().awaitAppliedEverywhere())
+                        .thenRun(connection::removedFromDirectory));
+    }
+
+    private void onDetached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
+        Endpoint endpoint = endpoints.get(attachment.connection());
+        if (endpoint != null && cause != ClusterSessionDirectory.Cause.CLOSED) {
+            endpoint.close(StreamError.of(
+                    StreamError.Condition.SYSTEM_SHUTDOWN, "the cluster declared this node lost; connect again"));
+        }
+    }
+
+    private void revoked(String name) {
+        for (Endpoint endpoint : endpoints.all()) {
+            if (endpoint instanceof ComponentConnection connection
+                    && connection.name().equals(name)) {
+                LOG.info("component={} closed: its secret was changed or removed", connection.address());
+                connection.close(StreamError.of(
+                        StreamError.Condition.NOT_AUTHORIZED, "the secret of " + name + " was changed or removed"));
+            }
+        }
+    }
+
+    /** Ends all connections with this error. */
+    public void endAll(StreamError error) {
+        for (Endpoint endpoint : endpoints.all()) {
+            if (endpoint instanceof ComponentConnection) {
+                endpoint.close(error);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        open = false;
+        directorySubscription.close();
+        revocationSubscription.close();
+    }
+}

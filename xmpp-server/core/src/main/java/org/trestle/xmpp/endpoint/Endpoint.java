@@ -1,0 +1,538 @@
+package org.trestle.xmpp.endpoint;
+
+import io.netty.channel.EventLoop;
+import java.time.Instant;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.duplicate.LogPosition;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
+import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamListener;
+import org.trestle.xmpp.stream.XmppStream;
+
+/**
+ * A client session or a component connection, as seen by the rest of the server: a recipient of stanzas, and a source
+ * of stanzas that can be paused. It is confined to one event loop, except for the methods marked as thread-safe.
+ *
+ * <p>When the peer stops reading, the senders of its stanzas are paused ({@link CongestionTracker}), each only once and
+ * for a limited time ({@link Backpressure}). Stanzas that still arrive are written, up to
+ * {@link SessionLimits#maxExcessBytes}.
+ */
+public abstract class Endpoint implements StanzaSource, StreamListener, ResumptionHooks {
+
+    /** The result of delivering a stanza to an endpoint. */
+    public enum Delivery {
+        /** The endpoint has accepted the stanza. */
+        ACCEPTED,
+        /**
+         * The endpoint has no room for the stanza, and the stanza is of a kind that cannot be bounced to its sender.
+         */
+        FULL,
+        /**
+         * The stanza was not accepted, because the recipient's queue has no room for this sender now. The recipient's
+         * stream stays open, even if the stanza cannot be bounced.
+         */
+        REFUSED,
+        /** The stream has closed, and the stanza was not written. */
+        CLOSED
+    }
+
+    /** The states of an endpoint, in the order in which it can pass through them. */
+    private enum State {
+        OPEN,
+        /** The server has ended its side of the stream, and only handles the peer's in-flight stanzas. */
+        HALF_CLOSED,
+        CLOSED
+    }
+
+    /**
+     * The prefix of the key under which presence sent to a component is tracked (see {@link #audience}). No session ID
+     * contains this character, so the keys cannot collide.
+     */
+    public static final String COMPONENT_AUDIENCE = "@";
+
+    /** The slowest rate at which a peer may read the output that precedes a request which it must answer. */
+    private static final long MIN_READ_BYTES_PER_SECOND = 4 * 1024;
+
+    private final String id;
+    private final Priority priority;
+    private final EventLoop loop;
+    private final EndpointContext context;
+    private final long since;
+    private final CongestionTracker congestion;
+    private final Backpressure backpressure;
+    private final KeepAlive keepAlive;
+    private final EndpointMemoryAccounting memory;
+    private final OutboundQueueLimiter admission;
+    private final Outbox outbox;
+    private final InFlightCommitLimiter pending;
+    private volatile XmppStream stream;
+
+    private volatile State state = State.OPEN;
+
+    /** Computed at the first use, so that an idle session does not hold it. A race only computes it twice. */
+    private @Nullable Principal principal;
+
+    protected Endpoint(String id, Priority priority, XmppStream stream, EndpointContext context) {
+        this.id = id;
+        this.priority = priority;
+        this.loop = stream.loop();
+        this.context = context;
+        this.since = context.timers().now().toEpochMilli();
+        this.congestion = new CongestionTracker(this, context);
+        this.backpressure = new Backpressure(this, context);
+        this.memory = new EndpointMemoryAccounting(this, loop, context.memory());
+        this.admission = new OutboundQueueLimiter(this, memory, congestion, context);
+        this.outbox = new Outbox(this, admission, congestion, context);
+        this.pending = new InFlightCommitLimiter(this, context.memory().routing());
+        this.keepAlive = new KeepAlive(context.limits(), context.nanos());
+        this.stream = stream;
+    }
+
+    // The methods below return the endpoint's identity, and are thread-safe.
+
+    /** Returns the ID of the session or connection in the directory, which is unique in the cluster. */
+    @Override
+    public final String id() {
+        return id;
+    }
+
+    /** Returns the full JID of a session, or the domain of a component. */
+    public abstract Jid address();
+
+    /** Returns the priority that {@link JidPriorityClassifier} gave this endpoint when it was created on this node. */
+    @Override
+    public final Priority priority() {
+        return priority;
+    }
+
+    /** Returns the principal to which this endpoint's work is charged. */
+    @Override
+    public final Principal principal() {
+        Principal known = principal;
+        if (known == null) {
+            known = context.priorities()
+                    .principal(address(), priority, stream.connectionPeer().network());
+            principal = known;
+        }
+        return known;
+    }
+
+    /**
+     * Returns the key under which the presence delivered to this endpoint is tracked. By default it is the endpoint's
+     * ID. All connections of one component share a key, because they can replace each other.
+     */
+    public String audience() {
+        return id;
+    }
+
+    /** Returns the wall-clock time at which the endpoint was created. */
+    public final Instant since() {
+        return Instant.ofEpochMilli(since);
+    }
+
+    /** Returns the current stream, which changes when a session is resumed. */
+    public final XmppStream stream() {
+        return stream;
+    }
+
+    public final EndpointContext context() {
+        return context;
+    }
+
+    public final EventLoop loop() {
+        return loop;
+    }
+
+    /**
+     * Runs a task on the endpoint's event loop, immediately if the caller is on that loop. The task is dropped if the
+     * loop has shut down.
+     */
+    public final void onLoop(Runnable task) {
+        if (loop.inEventLoop()) {
+            task.run();
+        } else {
+            runLater(task);
+        }
+    }
+
+    /** Queues a task on the endpoint's event loop behind all pending tasks, even if the caller is on that loop. */
+    public final void runLater(Runnable task) {
+        try {
+            loop.execute(task);
+        } catch (RejectedExecutionException stopped) {
+            context.meters().lateTask();
+        }
+    }
+
+    // The methods below send stanzas to the peer.
+
+    /**
+     * Returns this endpoint's congestion tracker. Other event loops use it to reserve memory before they queue a stanza
+     * for this endpoint.
+     */
+    public final CongestionTracker congestion() {
+        return congestion;
+    }
+
+    /**
+     * Writes a stanza, and pauses {@code source} if the peer falls behind. A stanza that the server itself generated
+     * has a null source and is never dropped: if there is no room for it, the stream is closed.
+     */
+    public final Delivery deliver(Stanza stanza, @Nullable StanzaSource source) {
+        return deliver(stanza, source, false, source == null ? null : source.priority(), StanzaOrigin.none());
+    }
+
+    /**
+     * Like {@link #deliver(Stanza, StanzaSource)}, with additional parameters that the router supplies.
+     *
+     * @param copy whether other recipients also get this stanza
+     * @param sender the sender's priority, or null for the server's own stanzas
+     * @param origin identifies the stanza for duplicate detection after a failover
+     */
+    public final Delivery deliver(
+            Stanza stanza,
+            @Nullable StanzaSource source,
+            boolean copy,
+            @Nullable Priority sender,
+            StanzaOrigin origin) {
+        return outbox.deliver(stanza, source, copy, sender, origin);
+    }
+
+    /**
+     * Delivers a stanza from a chat room. Each node builds these stanzas from the Raft log for its own occupants. A
+     * stanza caused by an anonymous occupant is dropped if anonymous senders may not use more of this endpoint's
+     * outbound queue. This keeps anonymous users from filling the queue.
+     *
+     * @param author the real JID of the occupant who caused the stanza, or null if the stanza must not be dropped
+     */
+    public final void deliverFromLog(Stanza stanza, LogPosition position, @Nullable Jid author) {
+        if (author == null || !outbox.omits(stanza, author)) {
+            onLogPosition(position);
+            outbox.deliver(stanza, null, true, null, position);
+        }
+    }
+
+    /**
+     * Delivers a message that was committed to the Raft log for archiving; each node delivers it to its own endpoints.
+     * The result is {@link Delivery#REFUSED} if the queue has no room for this sender.
+     */
+    public final Delivery deliverFromLog(
+            Message message, LogPosition position, @Nullable StanzaSource source, boolean copy, Priority sender) {
+        onLogPosition(position);
+        return outbox.deliver(message, source, copy, sender, position);
+    }
+
+    /**
+     * Called with the Raft log position of each stanza that is delivered from the log, whether the stanza is then
+     * written, deferred or discarded.
+     */
+    protected void onLogPosition(LogPosition position) {}
+
+    /** Writes a stanza to the stream, and returns false if the stream has closed. */
+    protected boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
+        return stream.send(stanza);
+    }
+
+    /**
+     * Records that a stanza from {@code source} was deliberately not delivered, so that the sender's node does not
+     * resend it. Runs on the endpoint's event loop.
+     */
+    public void recordSkipped(StanzaSource source) {}
+
+    /** Returns whether the peer is keeping up with its output. */
+    protected boolean isKeepingUp() {
+        return stream.writable();
+    }
+
+    /** Handles a presence probe. By default it is delivered, because a component answers probes itself. */
+    public Delivery handleProbe(Presence probe, @Nullable StanzaSource source) {
+        return deliver(probe, source);
+    }
+
+    /** Installs a client state indication queue, or removes it if null. Stanzas in the previous queue are sent. */
+    public final void setCsiQueue(@Nullable CsiQueue other) {
+        outbox.queue(other);
+    }
+
+    /** Returns whether a client state indication queue is installed. */
+    public final boolean hasCsiQueue() {
+        return outbox.hasCsiQueue();
+    }
+
+    @Override
+    public final void writable() {
+        if (congestion.isSlow() && isKeepingUp()) {
+            congestion.clear();
+        }
+    }
+
+    // The methods below account for the endpoint's memory.
+
+    /** Returns the accounting of this endpoint's memory. */
+    public final EndpointMemoryAccounting memory() {
+        return memory;
+    }
+
+    public final OutboundQueueLimiter admission() {
+        return admission;
+    }
+
+    /** Returns the heap that the endpoint holds besides its queues, in bytes. Runs on the endpoint's event loop. */
+    protected abstract long stateBytes();
+
+    /**
+     * Updates the memory accounting with the current {@link #stateBytes}. Callers may omit this for growth that is not
+     * urgent, because the periodic {@link #tick} also updates it.
+     */
+    public final void stateChanged() {
+        memory.setStateBytes(isClosed() ? 0 : stateBytes() + outbox.deferredBytes());
+    }
+
+    /**
+     * Starts counting the current stream's buffers toward this endpoint's memory usage. Runs on the endpoint's event
+     * loop.
+     */
+    final void watchStream() {
+        stream.watchBuffers(memory.newStream());
+    }
+
+    // The methods below support subclasses in handling stanzas from the peer.
+
+    /** Returns the object that keeps the peer's stanzas in order. */
+    protected abstract SenderStanzaSequencer order();
+
+    /** Like {@link #deferAckUntil}, for a stanza that is already queued in order, so that later ones need not wait. */
+    public final void deferOnlyAckUntil(CompletionStage<?> forwarded) {
+        order().withoutWaiting(() -> deferAckUntil(forwarded));
+    }
+
+    /**
+     * Accounts for the memory of a request from the peer until {@code done} completes, and stops reading from the peer
+     * while too many requests are pending. Runs on the endpoint's event loop.
+     */
+    public final void pending(Stanza request, CompletionStage<?> done) {
+        pending.add(request, done);
+    }
+
+    final void updateReading() {
+        if (!isClosed()) {
+            setReading(!backpressure.isPaused());
+        }
+    }
+
+    @Override
+    public void answered(@Nullable Stanza reply) {
+        if (reply != null) {
+            deliver(reply, null);
+        }
+    }
+
+    @Override
+    public final void pauseReading(Object holder) {
+        onLoop(() -> {
+            if (!isClosed()) {
+                backpressure.requestPause(holder);
+            }
+        });
+    }
+
+    @Override
+    public final void resumeReading(Object holder) {
+        onLoop(() -> {
+            if (!isClosed()) {
+                backpressure.withdrawPause(holder);
+            }
+        });
+    }
+
+    /** Pauses or resumes reading from the peer. */
+    final void setReading(boolean on) {
+        keepAlive.resetIdleTimer(context.nanos());
+        stream.reading(on && !pending.isFull());
+    }
+
+    /** Returns when data was last received from the peer, on the clock of {@link EndpointContext#nanos}. */
+    public final long lastReceivedNanos() {
+        return keepAlive.idleSinceNanos();
+    }
+
+    /**
+     * Returns whether data was received from the peer after this time. Received data is noticed with a delay of about a
+     * second.
+     */
+    public final boolean hasReceivedSince(long moment) {
+        return keepAlive.hasReceivedSince(moment);
+    }
+
+    // The methods below run the periodic checks of the peer.
+
+    /** Disconnects a peer that is not reading or not responding. Called about once a second. */
+    public final void tick() {
+        order().tick();
+        if (!isOpen()) {
+            return;
+        }
+        long now = context.nanos();
+        if (stream.receivedSinceLastCheck()) {
+            keepAlive.received(now);
+        }
+        memory.tick();
+        admission.expireShares();
+        onTick();
+        stateChanged();
+        if (isClosed() || !isConnected()) {
+            return;
+        }
+        StreamError slowReaderError = congestion.slowReaderError(now);
+        if (slowReaderError != null) {
+            abortConnection(slowReaderError);
+            return;
+        }
+        congestion.resumeIfCleared();
+        // Expire old pause requests, because another node's request to resume reading may have been lost.
+        backpressure.expireRequestsBefore(
+                now - context.limits().slowReaderTimeout().multipliedBy(2).toNanos());
+        if (!backpressure.isPaused() && !pending.isFull() && !congestion.isSlow()) {
+            keepAlive.check(this, now);
+        }
+    }
+
+    /**
+     * Returns whether a peer whose answer is overdue may not have reached the request yet, because it is still reading
+     * the {@code precedingBytes} of earlier output.
+     */
+    public final boolean isReadingBacklog(long precedingBytes, long overdueNanos) {
+        return overdueNanos < TimeUnit.SECONDS.toNanos(precedingBytes / MIN_READ_BYTES_PER_SECOND)
+                && stream.hasAcceptedOutputWithin(context.limits().pingTimeout());
+    }
+
+    final void wrote(Stanza stanza) {
+        keepAlive.wrote(stanza.payload().length);
+    }
+
+    /** Performs the periodic work of the subclass. Called about once a second, with or without a stream. */
+    protected void onTick() {}
+
+    /** Returns whether the endpoint has a stream. Thread-safe. */
+    protected boolean isConnected() {
+        return true;
+    }
+
+    /**
+     * Returns whether the endpoint is a disconnected session that may wait for days for its client to resume it.
+     * Thread-safe.
+     */
+    protected boolean isSleeping() {
+        return false;
+    }
+
+    /** Sends a request that the peer must answer, to check that it is alive. */
+    public abstract void ping();
+
+    /** Closes the connection of an unresponsive peer. By default this ends the endpoint. */
+    protected void abortConnection(StreamError error) {
+        end(error);
+    }
+
+    /**
+     * Called when the stream has closed but the endpoint stays alive, as a resumable session does. Resumes the senders
+     * that this endpoint has paused, and discards other recipients' requests to pause this endpoint.
+     */
+    public final void onDisconnected() {
+        congestion.clear();
+        backpressure.clear();
+    }
+
+    /** Attaches a new stream, which must be on the same event loop. */
+    public final void attachStream(XmppStream other) {
+        stream = other;
+        keepAlive.reconnected(context.nanos());
+        watchStream();
+        if (pending.isFull()) {
+            updateReading();
+        }
+    }
+
+    // The methods below close the endpoint.
+
+    /** Returns whether the endpoint is neither closed nor half-closed. Thread-safe. */
+    public final boolean isOpen() {
+        return state == State.OPEN;
+    }
+
+    public final boolean isClosed() {
+        return state == State.CLOSED;
+    }
+
+    /** Ends the stream because there is no room for a stanza that cannot be bounced to its sender. Thread-safe. */
+    public final void closeForOverrun() {
+        onLoop(() -> {
+            if (!isClosed()) {
+                context.meters().overrun();
+                end(StreamError.of(
+                        StreamError.Condition.RESOURCE_CONSTRAINT,
+                        "too much output is queued for this stream; the peer is not reading fast enough"));
+            }
+        });
+    }
+
+    /** Ends the stream, with an error unless it is null. The endpoint accepts no stanzas afterwards. Thread-safe. */
+    public final void close(@Nullable StreamError error) {
+        onLoop(() -> end(error));
+    }
+
+    /**
+     * Returns whether the server has ended its side of the stream and only handles the peer's in-flight stanzas.
+     * Thread-safe.
+     */
+    public final boolean isHalfClosed() {
+        return state == State.HALF_CLOSED;
+    }
+
+    /**
+     * Ends the stream gracefully: nothing more is sent, but the peer's in-flight stanzas are still handled. Runs on the
+     * endpoint's event loop.
+     */
+    protected final void closeGracefully(StreamError error) {
+        if (isOpen()) {
+            state = State.HALF_CLOSED;
+            onDisconnected();
+            stream.closeAfterInFlight(error);
+        }
+    }
+
+    public final void end(@Nullable StreamError error) {
+        if (!isClosed()) {
+            closed();
+            stream.close(error);
+        }
+    }
+
+    /** Marks the endpoint as closed and releases its resources. */
+    @Override
+    public final void closed() {
+        if (!isClosed()) {
+            state = State.CLOSED;
+            congestion.resumeSources();
+            backpressure.clear();
+            outbox.queue(null);
+            stateChanged();
+            onClosed();
+        }
+    }
+
+    /** Called once, when the endpoint closes. Its stream has closed or is about to. */
+    protected abstract void onClosed();
+}

@@ -1,0 +1,189 @@
+package org.trestle.xmpp.endpoint;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.EventLoop;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.BudgetShares;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
+import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.policy.SessionLimits;
+
+/**
+ * This node's memory budgets for sessions and for stanza routing. Each endpoint reports its usage through its
+ * {@link EndpointMemoryAccounting}. Thread-safe.
+ */
+public final class SessionMemoryBudgets {
+    /**
+     * The percentage of the node's session memory that the outbound queues of one account may use. A small backlog per
+     * session is not counted.
+     */
+    private static final int ACCOUNT_PERCENT = 25;
+
+    /**
+     * The percentage of the standby's replica memory above which anonymous sessions with large outbound queues are no
+     * longer replicated. The usage that is compared with it is the total of all large replicated queues of this node.
+     */
+    private static final int ANONYMOUS_REPLICA_PERCENT = 35;
+
+    private final ResourceBudget heap;
+    private final ResourceBudget output;
+    private final BudgetShares routing;
+    private final JidPriorityClassifier priorities;
+    private final ResourceBudget replicas;
+    private final SessionShedder heapShedder;
+    private final SessionShedder outputShedder;
+    private final long maxAccountBytes;
+
+    /**
+     * The bytes queued for each account's sessions on this node. The first {@link MemoryLimits#SMALL_BACKLOG_BYTES} of
+     * each session are not counted.
+     */
+    private final Map<Jid, Long> largeQueuesByAccount = new ConcurrentHashMap<>();
+
+    /**
+     * The bytes held by all replicated sessions of this node. The first {@link MemoryLimits#SMALL_BACKLOG_BYTES} of
+     * each session are not counted.
+     */
+    private final AtomicLong largeReplicatedQueues = new AtomicLong();
+
+    public SessionMemoryBudgets(
+            SessionLimits limits, Endpoints endpoints, JidPriorityClassifier priorities, MeterRegistry registry) {
+        this.priorities = priorities;
+        MemoryLimits memory = limits.memory();
+        heap = new ResourceBudget(LimitedResource.SESSION_MEMORY, memory.sessions(), registry);
+        output = new ResourceBudget(LimitedResource.SESSION_OUTPUT, memory.output(), registry);
+        routing = new ResourceBudget(LimitedResource.ROUTING_QUEUES, memory.routing(), registry).perPrincipal();
+        replicas = new ResourceBudget(LimitedResource.SESSION_REPLICAS, memory.replicas(), registry);
+        heapShedder =
+                new SessionShedder(heap, endpoints, EndpointMemoryAccounting::heapWeight, SessionShedder::endSession);
+        outputShedder = new SessionShedder(
+                output, endpoints, EndpointMemoryAccounting::outputWeight, SessionShedder::closeConnection);
+        maxAccountBytes =
+                Math.max(percent(heap, ACCOUNT_PERCENT), limits.management().bytes() * 5L / 4);
+    }
+
+    static long percent(ResourceBudget budget, int percent) {
+        return budget.limit() * percent / 100;
+    }
+
+    /**
+     * Reserves memory in the {@linkplain #routing budget for stanzas in transit} for a stanza that is about to be queued,
+     * and returns null if the stanza does not fit. While the budget is contended, the sender must stay within its share. A
+     * sender that holds little may exceed the share of its group and of its priority if the target queue is short.
+     * Anonymous senders may fill only half of any queue.
+     *
+     * @param queued the bytes that the queue already holds
+     * @param maxQueued the limit of that queue
+     */
+    public @Nullable RoutingCharge tryAcquireRouting(
+            Stanza stanza, @Nullable StanzaSource source, Priority sender, long queued, long maxQueued) {
+        int bytes = stanza.footprint();
+        boolean anonymous = sender == Priority.ANONYMOUS;
+        if (queued + bytes > (anonymous ? maxQueued / 2 : maxQueued)) {
+            return null;
+        }
+        if (sender == Priority.RESERVED || !routing.isContended(bytes)) {
+            return routing.budget().tryAcquire(bytes, sender) ? new RoutingCharge(routing, null, bytes) : null;
+        }
+        Principal payer = priorities.payerOf(stanza, sender, source == null ? null : source.principal());
+        if (Math.max(queued, routing.held(payer)) + bytes <= MemoryLimits.SMALL_BACKLOG_BYTES
+                && routing.budget().admits(bytes, anonymous ? Priority.ACCOUNT : Priority.RESERVED)) {
+            routing.acquire(payer, bytes);
+        } else if (!routing.tryAcquire(payer, bytes)) {
+            return null;
+        }
+        return new RoutingCharge(routing, payer, bytes);
+    }
+
+    /**
+     * Returns the memory budget for stanzas that are being routed and have not yet reached their recipient's event
+     * loop.
+     */
+    BudgetShares routing() {
+        return routing;
+    }
+
+    /** Returns the budget for the replicas that this node holds as a standby. */
+    public ResourceBudget replicas() {
+        return replicas;
+    }
+
+    ResourceBudget heap() {
+        return heap;
+    }
+
+    ResourceBudget output() {
+        return output;
+    }
+
+    /**
+     * Adds {@code bytes}, which may be negative, to the heap usage of sessions. If the usage becomes too high, a later
+     * task on {@code loop} ends sessions to free memory.
+     */
+    void chargeHeap(long bytes, EventLoop loop) {
+        charge(heap, heapShedder, bytes, loop);
+    }
+
+    /** Like {@link #chargeHeap}, for direct memory. */
+    void chargeOutput(long bytes, EventLoop loop) {
+        charge(output, outputShedder, bytes, loop);
+    }
+
+    private static void charge(ResourceBudget budget, SessionShedder shedder, long bytes, EventLoop loop) {
+        if (bytes > 0) {
+            budget.acquire(bytes);
+            shedder.charged(loop);
+        } else if (bytes < 0) {
+            budget.release(-bytes);
+        }
+    }
+
+    void chargeAccount(Jid account, long bytes) {
+        largeQueuesByAccount.merge(account, bytes, (before, more) -> before + more == 0 ? null : before + more);
+    }
+
+    boolean accountAdmits(Jid account, long bytes) {
+        return largeQueuesByAccount.getOrDefault(account, 0L) + bytes <= maxAccountBytes;
+    }
+
+    void chargeReplication(long bytes) {
+        largeReplicatedQueues.addAndGet(bytes);
+    }
+
+    /**
+     * Returns whether the standby has room to replicate {@code bytes} more bytes of outbound queue for a session of
+     * this priority. The standby is not asked; it is assumed to have the same memory limit for replicas as this node.
+     */
+    boolean replicationAdmits(long bytes, Priority priority) {
+        long share = priority == Priority.ANONYMOUS
+                ? percent(replicas, ANONYMOUS_REPLICA_PERCENT)
+                : priority.shareOf(replicas.limit());
+        return largeReplicatedQueues.get() + bytes <= share;
+    }
+
+    /**
+     * Returns whether the counters for large outbound queues, per account and for replicated sessions, are all zero.
+     * Used by tests.
+     */
+    public boolean hasNoLargeQueues() {
+        return largeQueuesByAccount.isEmpty() && largeReplicatedQueues.get() == 0;
+    }
+
+    /**
+     * Ends sessions or closes connections if memory is running low. Called about once a second, because a session can
+     * stall, and so become a candidate for closing, without any change in memory usage.
+     */
+    public void tick() {
+        heapShedder.tick();
+        outputShedder.tick();
+    }
+}

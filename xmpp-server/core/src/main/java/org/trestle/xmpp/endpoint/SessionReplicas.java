@@ -1,0 +1,16 @@
+package org.trestle.xmpp.endpoint;
+
+import org.trestle.protocol.stanza.Stanza;
+
+/** The replicas that this node holds as the standby for sessions of other nodes. The replication package implements it. */
+public interface SessionReplicas {
+    boolean hasReplica(String session);
+
+    /**
+     * Adds a stanza from the replicated log to this node's replica of a session. The node that hosts the session
+     * delivers the same stanza to the client, unless that node has failed.
+     *
+     * @param copy whether other sessions also receive the stanza
+     */
+    void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry, boolean copy);
+}

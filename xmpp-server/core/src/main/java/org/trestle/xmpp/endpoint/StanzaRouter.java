@@ -1,0 +1,40 @@
+package org.trestle.xmpp.endpoint;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
+
+/** The interface through which endpoints route stanzas. The route package implements it. */
+public interface StanzaRouter {
+
+    /**
+     * Routes a stanza.
+     *
+     * @param stanza a stanza with {@code to} and {@code from}; the caller has verified that the sender may use this
+     *     {@code from}
+     * @param source the sender to pause if the recipient is slow; null for the server's own stanzas
+     */
+    void route(Stanza stanza, @Nullable StanzaSource source);
+
+    /**
+     * Routes a stanza that a service addresses to somebody because {@code originator} has asked for it. The originator's
+     * restrictions apply to it: the recipient's block list, the federation rules, and the confinement of anonymous users
+     * and guests to this server.
+     *
+     * @return the error for the originator, or null if the stanza was routed or must be dropped without a reply
+     */
+    @Nullable
+    StanzaError routeOnBehalfOf(Jid originator, Stanza stanza, @Nullable StanzaSource source);
+
+    /**
+     * Buffers a message while this node is out of service, and routes it when the node is back in service. Returns
+     * false if the message cannot be buffered. Thread-safe.
+     */
+    boolean routeWhenServing(Message message);
+
+    /** Returns the operations that keep a sender's stanzas in order on their different paths. */
+    DeliveryPaths paths();
+}

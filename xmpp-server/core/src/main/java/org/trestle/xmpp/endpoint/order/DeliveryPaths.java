@@ -1,0 +1,43 @@
+package org.trestle.xmpp.endpoint.order;
+
+import io.netty.channel.EventLoop;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Stanza;
+
+/**
+ * The router's view of the two ways in which a stanza reaches the recipient's node: through the replicated log, or
+ * directly over the bus. The methods are called on the sender's event loop.
+ */
+public interface DeliveryPaths {
+    /** Returns the path that the stanza would take if it were handled now. */
+    StanzaPath pathOf(Stanza stanza, Jid from, Priority sender);
+
+    /** Returns the index of the last log entry that this node has applied. */
+    long appliedIndex();
+
+    /**
+     * Completes when every reachable node has applied the log up to {@code index}, and has thereby queued its stanzas
+     * for their recipients. A node that lags is awaited only if it may serve one of those recipients.
+     *
+     * @param addressees the accounts and rooms to which those stanzas were sent, or null if they are not known
+     */
+    CompletionStage<?> awaitLogDeliveries(long index, @Nullable List<Jid> addressees);
+
+    /**
+     * Completes when the other nodes have received all stanzas that this event loop has routed directly so far.
+     *
+     * @param urgent whether to ask the nodes for an acknowledgement, instead of waiting for their next periodic one
+     */
+    CompletionStage<?> awaitDirectDeliveries(EventLoop loop, boolean urgent);
+
+    /**
+     * Returns a stage if this node buffers a direct message of the sender for a session that is failing over, and that
+     * belongs to the account or room {@code to}. The stage completes when the message has been routed again.
+     */
+    @Nullable
+    CompletionStage<?> awaitBufferedMessage(EventLoop loop, Jid sender, Jid to);
+}

@@ -1,0 +1,76 @@
+package org.trestle.xmpp.feature;
+
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.attempts.IpRateLimitKey;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.cluster.budget.PrincipalClass;
+import org.trestle.cluster.budget.RequestCost;
+import org.trestle.cluster.budget.RequestCostLimiter;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
+
+/** Applies the {@link AccessRule} of a handler to the sender of a stanza, and charges the cost of a request. Thread-safe. */
+final class AccessGuard {
+    private static final StanzaError FORBIDDEN =
+            StanzaError.of(StanzaError.Condition.FORBIDDEN, "this request is not available to your kind of address");
+
+    private static final StanzaError TOO_MANY_REQUESTS =
+            StanzaError.of(StanzaError.Condition.RESOURCE_CONSTRAINT, RequestCostLimiter.REFUSAL);
+
+    private final FeatureServices services;
+    private final JidPriorityClassifier senders;
+    private final RequestCostLimiter costs;
+    private final Predicate<String> isServiceDomain;
+
+    AccessGuard(FeatureServices services, RequestCostLimiter costs, Predicate<String> isServiceDomain) {
+        this.services = services;
+        this.senders = services.priorities();
+        this.costs = costs;
+        this.isServiceDomain = isServiceDomain;
+    }
+
+    /** Returns the error for a stanza that the policy does not admit, or null. Only IQ requests are charged. */
+    @Nullable
+    StanzaError refusal(HandlerPolicy policy, Stanza stanza) {
+        StanzaError forbidden = accessRefusal(policy.access(), stanza);
+        Jid from = stanza.from();
+        if (forbidden != null || from == null || !(stanza instanceof Iq iq && iq.isRequest())) {
+            return forbidden;
+        }
+        // A request that a room forwards was charged to the occupant when it reached the room.
+        return isServiceDomain.test(from.domain()) || costs.tryCharge(services.principalOf(from), policy.cost())
+                ? null
+                : TOO_MANY_REQUESTS;
+    }
+
+    /** Returns a handler that first charges each request to the client's network. */
+    PreAuthIqHandler charging(RequestCost cost, PreAuthIqHandler handler) {
+        return (domain, request, peer) ->
+                costs.tryCharge(Principal.unauthenticated(IpRateLimitKey.of(peer, null)), cost)
+                        ? handler.handle(domain, request, peer)
+                        : CompletableFuture.completedFuture(Objects.requireNonNull(TOO_MANY_REQUESTS.error(request)));
+    }
+
+    private @Nullable StanzaError accessRefusal(AccessRule rule, Stanza stanza) {
+        Jid from = stanza.from();
+        // Every routed stanza has a verified sender, so the most common rule needs no lookup.
+        if (rule == AccessRule.AUTHENTICATED || from == null) {
+            return null;
+        }
+        PrincipalClass type = senders.principal(from).type();
+        if (rule.admits(type)) {
+            return null;
+        }
+        return rule == AccessRule.REGISTERED && type != PrincipalClass.REMOTE
+                ? AccountsOnlyIqHandler.REFUSAL
+                : FORBIDDEN;
+    }
+}

@@ -1,0 +1,45 @@
+package org.trestle.xmpp.feature;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.stanza.Message;
+
+/**
+ * Keeps offline copies of archived messages, for clients that do not read the archive. A copy for which there is no
+ * room is omitted without an error, because the archive has the message. Each message carries its archive ID as a
+ * stanza ID. Thread-safe.
+ */
+public interface ArchivedOfflineMessageSink {
+    /**
+     * Adds a copy to the change that archives the message.
+     *
+     * @return the task to run when the commit has succeeded or failed, or null if no copy was added
+     */
+    @Nullable
+    Runnable addTo(Change.Builder change, BareJid account, Message message);
+
+    /** Commits a copy of a message that is already in the archive. */
+    CompletionStage<?> add(BareJid account, Message message);
+
+    /**
+     * Deletes the account's offline copies that match {@code filter}, which receives each copy's archive ID and storage
+     * time. A session that later sends its initial presence to this node does not receive the deleted copies.
+     */
+    void discard(BareJid account, BiPredicate<String, Instant> filter);
+
+    /** Returns the archive IDs of the account's offline copies that were stored at or after {@code since}. */
+    List<String> ids(BareJid account, Instant since);
+
+    /**
+     * Stops this node from starting to deliver the account's offline messages, while the caller decides which copies to
+     * delete.
+     *
+     * @return the task that ends the pause. The caller must run it exactly once
+     */
+    Runnable pauseDelivery(BareJid account);
+}

@@ -1,0 +1,19 @@
+package org.trestle.xmpp.feature;
+
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.protocol.stanza.Iq;
+
+/** A registered stanza handler with its policy. The access matrix test is generated from these records. */
+public sealed interface DeclaredHandler {
+    HandlerPolicy policy();
+
+    /** The handler of one kind of IQ request to the server or to an account. */
+    record Request(Iq.Type type, String name, String namespace, IqHandlerScope scope, HandlerPolicy policy)
+            implements DeclaredHandler {}
+
+    /** The handler of one kind of IQ request from a client that has not authenticated. */
+    record PreAuthRequest(String name, String namespace, HandlerPolicy policy) implements DeclaredHandler {}
+
+    /** A service with its own domains, whose usual first label is {@code name}. */
+    record Service(String name, HandlerPolicy policy) implements DeclaredHandler {}
+}

@@ -1,0 +1,403 @@
+package org.trestle.xmpp.feature;
+
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCostLimiter;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.route.LocalStanzaHandler;
+import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.InlineBindHandler;
+import org.trestle.xmpp.session.PresenceRules;
+import org.trestle.xmpp.session.SessionPushWakeupHook;
+import org.trestle.xmpp.session.StreamNegotiationHooks;
+
+/**
+ * Dispatches each request to the feature that registered for it, and answers all others with
+ * {@code service-unavailable} (RFC 6120 8.4). Read-only after construction.
+ */
+public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegotiationHooks, FeatureContext {
+
+    private record Nonza(String name, String namespace) {}
+
+    private final FeatureServices featureServices;
+    private final RouteHooks hooks;
+    private final StanzaRouter router;
+    private final Supplier<List<String>> components;
+    private final Product product;
+    private final IqDispatcher requests;
+    private final RequestCostLimiter requestCosts;
+    private final AccessGuard guard;
+    private final List<DeclaredHandler> declared = new ArrayList<>();
+    private @Nullable PresenceRules rules;
+    private InboundPresenceHandler inbound = (presence, account, sender) -> false;
+    private final List<Consumer<ClientSession>> available = new ArrayList<>();
+    private final Map<Nonza, Consumer<ClientSession>> nonzas = new HashMap<>();
+    private final Map<String, Consumer<Iq>> answers = new HashMap<>();
+    private final List<UndeliverableMessageHandler> unreceived = new ArrayList<>();
+    private final DomainServiceRegistry services = new DomainServiceRegistry();
+    private final MessageStorageHooks storedMessages = new MessageStorageHooks();
+    private final List<AdHocCommand> commands = new ArrayList<>();
+    private Function<BareJid, Element> rosters =
+            account -> Element.of("query", "jabber:iq:roster").build();
+    private final DiscoRegistry discovery = new DiscoRegistry();
+    private SessionPushWakeupHook wakeup = SessionPushWakeupHook.NONE;
+    private volatile Predicate<String> reserved = domain -> false;
+    private final StreamHookRegistry offers = new StreamHookRegistry();
+    private final List<ListenerRegistration> subscriptions = new CopyOnWriteArrayList<>();
+    private final List<ListenerRegistration> logDeliveries = new CopyOnWriteArrayList<>();
+
+    /** Installs the features in order. */
+    public FeatureDispatcher(
+            List<Feature> features,
+            FeatureServices featureServices,
+            RouteHooks hooks,
+            StanzaRouter router,
+            Supplier<List<String>> components,
+            Product product) {
+        this.featureServices = featureServices;
+        this.hooks = hooks;
+        this.router = router;
+        this.components = components;
+        this.product = product;
+        this.requests = new IqDispatcher(router);
+        this.requestCosts = new RequestCostLimiter(featureServices.timers()::nanos);
+        this.guard = new AccessGuard(featureServices, requestCosts, services::serves);
+        for (Feature feature : features) {
+            feature.install(this);
+        }
+    }
+
+    @Override
+    public void server(Iq iq, @Nullable StanzaSource requester) {
+        if (iq.isRequest()) {
+            requests.dispatch(iq, IqHandlerScope.SERVER, requester);
+            return;
+        }
+        int hyphen = iq.id().indexOf('-');
+        Consumer<Iq> handler = hyphen < 0 ? null : answers.get(iq.id().substring(0, hyphen));
+        if (handler != null) {
+            handler.accept(iq);
+        }
+    }
+
+    /**
+     * Handles an IQ request that is addressed to an account's bare JID. A sender that is not subscribed to the
+     * account's presence gets the same response as if the account did not exist.
+     */
+    @Override
+    public void account(Iq iq, BareJid account, @Nullable StanzaSource requester) {
+        Jid from = iq.from();
+        if (!iq.isRequest() || from == null) {
+            return;
+        }
+        IqHandlerScope scope = from.bare().equals(account)
+                ? IqHandlerScope.ACCOUNT
+                : rules().isSubscriber(account, from) ? IqHandlerScope.SUBSCRIBER : IqHandlerScope.STRANGER;
+        requests.dispatch(iq, scope, requester);
+    }
+
+    @Override
+    public boolean presence(Presence presence, BareJid account, @Nullable StanzaSource sender) {
+        return inbound.handle(presence, account, sender);
+    }
+
+    /** Returns the presence rules. */
+    public PresenceRules rules() {
+        PresenceRules chosen = rules;
+        if (chosen == null) {
+            throw new IllegalStateException("no feature has installed presence rules");
+        }
+        return new PresenceRulesHookDecorator(chosen, hooks, router, available);
+    }
+
+    @Override
+    public boolean undeliverable(Message message, BareJid account, @Nullable StanzaSource sender) {
+        for (UndeliverableMessageHandler handler : unreceived) {
+            if (handler.handle(message, account, sender)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public void iq(
+            Iq.Type type,
+            String name,
+            String namespace,
+            IqHandlerScope scope,
+            HandlerPolicy policy,
+            IqHandler handler) {
+        declared.add(new DeclaredHandler.Request(type, name, namespace, scope, policy));
+        requests.add(type, name, namespace, scope, request -> {
+            StanzaError refusal = guard.refusal(policy, request.iq());
+            if (refusal == null) {
+                handler.handle(request);
+            } else {
+                request.refuse(refusal);
+            }
+        });
+    }
+
+    /** Returns the limiter to which the requests for all stanza handlers are charged. */
+    public RequestCostLimiter requestCosts() {
+        return requestCosts;
+    }
+
+    /** Returns all registered stanza handlers with their policies. */
+    public List<DeclaredHandler> declaredHandlers() {
+        return List.copyOf(declared);
+    }
+
+    @Override
+    public void disco(String namespace, IqHandlerScope scope) {
+        discovery.feature(namespace, scope);
+    }
+
+    @Override
+    public void command(AdHocCommand command) {
+        commands.add(command);
+    }
+
+    @Override
+    public List<AdHocCommand> commands() {
+        return Collections.unmodifiableList(commands);
+    }
+
+    @Override
+    public void rosters(Function<BareJid, Element> reader) {
+        rosters = reader;
+    }
+
+    @Override
+    public Element roster(BareJid account) {
+        return rosters.apply(account);
+    }
+
+    @Override
+    public DiscoRegistry discovery() {
+        return discovery;
+    }
+
+    @Override
+    public void advertise(Stage stage, Supplier<@Nullable Element> feature) {
+        offers.advertise(stage, feature);
+    }
+
+    @Override
+    public void inlineBind(@Nullable String namespace, InlineBindHandler handler) {
+        offers.inlineBind(namespace, handler);
+    }
+
+    @Override
+    public List<String> inlineBindFeatures() {
+        return offers.inlineBindFeatures();
+    }
+
+    @Override
+    public List<InlineBindHandler> inlineBindHandlers() {
+        return offers.inlineBindHandlers();
+    }
+
+    @Override
+    public List<Element> offered(boolean authenticated) {
+        return offers.offered(authenticated);
+    }
+
+    @Override
+    public void preAuthIq(String name, String namespace, HandlerPolicy policy, PreAuthIqHandler handler) {
+        declared.add(new DeclaredHandler.PreAuthRequest(name, namespace, policy));
+        offers.preAuthIq(name, namespace, guard.charging(policy.cost(), handler));
+    }
+
+    @Override
+    public @Nullable CompletionStage<Stanza> preAuthIq(String domain, Iq request, InetAddress peer) {
+        return offers.preAuthIq(domain, request, peer);
+    }
+
+    @Override
+    public void markEssential(Predicate<BareJid> accounts) {
+        offers.needs(accounts);
+    }
+
+    @Override
+    public void reserveDomains(Predicate<String> domains) {
+        reserved = reserved.or(domains);
+    }
+
+    @Override
+    public boolean isReserved(String domain) {
+        return reserved.test(domain);
+    }
+
+    @Override
+    public void useShortResumption(Predicate<BareJid> accounts) {
+        offers.missesSoon(accounts);
+    }
+
+    @Override
+    public void wakeup(SessionPushWakeupHook installed) {
+        wakeup = installed;
+    }
+
+    public SessionPushWakeupHook wakeup() {
+        return wakeup;
+    }
+
+    @Override
+    public boolean isServiceDomain(String domain) {
+        return services.serves(domain);
+    }
+
+    @Override
+    public boolean needsShortResumption(BareJid account) {
+        return offers.needsShortResumption(account);
+    }
+
+    @Override
+    public boolean isInfrastructure(BareJid account) {
+        return offers.isInfrastructure(account);
+    }
+
+    @Override
+    public void beforeBindResult(Function<FullJid, List<Stanza>> stanzas) {
+        offers.beforeBindResult(stanzas);
+    }
+
+    @Override
+    public List<Stanza> beforeBindResult(FullJid jid) {
+        return offers.beforeBindResult(jid);
+    }
+
+    @Override
+    public void untilClosed(ListenerRegistration subscription) {
+        subscriptions.add(subscription);
+    }
+
+    @Override
+    public void whileSessionsRemain(ListenerRegistration subscription) {
+        logDeliveries.add(subscription);
+    }
+
+    /**
+     * Closes the subscriptions that the features have registered. If the whole node is stopping, those registered with
+     * {@link #whileSessionsRemain} stay open.
+     */
+    public void close(boolean nodeStopping) {
+        if (!nodeStopping) {
+            logDeliveries.forEach(ListenerRegistration::close);
+            logDeliveries.clear();
+        }
+        subscriptions.forEach(ListenerRegistration::close);
+        subscriptions.clear();
+    }
+
+    @Override
+    public Supplier<List<String>> components() {
+        return components;
+    }
+
+    @Override
+    public Product product() {
+        return product;
+    }
+
+    @Override
+    public FeatureServices services() {
+        return featureServices;
+    }
+
+    @Override
+    public RouteHooks route() {
+        return hooks;
+    }
+
+    @Override
+    public StanzaRouter router() {
+        return router;
+    }
+
+    @Override
+    public void nonza(String name, String namespace, Consumer<ClientSession> handler) {
+        nonzas.put(new Nonza(name, namespace), handler);
+    }
+
+    /** Dispatches a non-stanza element to its feature. Returns false if no feature handles it. */
+    public boolean nonza(ClientSession session, Element element) {
+        Consumer<ClientSession> handler = nonzas.get(new Nonza(element.name(), element.namespace()));
+        if (handler != null) {
+            handler.accept(session);
+        }
+        return handler != null;
+    }
+
+    @Override
+    public void onAvailable(Consumer<ClientSession> listener) {
+        available.add(listener);
+    }
+
+    @Override
+    public void iqResponses(String prefix, Consumer<Iq> handler) {
+        answers.put(prefix, handler);
+    }
+
+    @Override
+    public void serve(String name, HandlerPolicy policy, ServiceDomainStanzaHandler service) {
+        declared.add(new DeclaredHandler.Service(name, policy));
+        services.add(new GuardedService(service, policy, guard, router));
+    }
+
+    @Override
+    public MessageStorageHooks storedMessages() {
+        return storedMessages;
+    }
+
+    @Override
+    public ServiceDomainStanzaHandler domains() {
+        return services;
+    }
+
+    @Override
+    public void undeliverable(UndeliverableMessageHandler handler) {
+        unreceived.add(handler);
+    }
+
+    @Override
+    public void presence(PresenceRules rules, InboundPresenceHandler inbound) {
+        if (this.rules != null) {
+            throw new IllegalStateException("two features have installed presence rules");
+        }
+        this.rules = rules;
+        this.inbound = inbound;
+    }
+
+    @Override
+    public Supplier<PresenceRules> presence() {
+        return this::rules;
+    }
+}

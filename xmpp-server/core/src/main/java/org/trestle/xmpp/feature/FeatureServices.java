@@ -1,0 +1,94 @@
+package org.trestle.xmpp.feature;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.cluster.time.Timers;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.store.Store;
+import org.trestle.xmpp.component.ComponentNames;
+import org.trestle.xmpp.endpoint.DeliveryServices;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
+import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.session.ClientSession;
+
+/**
+ * The parts of this node that features depend on.
+ *
+ * @param cluster provides the replicated tables and the session directory. A feature stores an account's data in a
+ *     table whose name starts with {@link Accounts#DATA_TABLE_PREFIX}, so that the data is deleted atomically with the
+ *     account. The directory lists the sessions on all nodes; removing a session from it closes that session's stream
+ * @param store holds archives and keyed records, which are too large for the tables
+ * @param services the external services that are announced to clients and components
+ * @param accounts looks up accounts and reports their deletion
+ */
+public record FeatureServices(
+        Cluster cluster,
+        Store store,
+        Accounts accounts,
+        CallBridges callBridges,
+        LocalDomains domains,
+        Endpoints endpoints,
+        DeliveryServices delivery,
+        SessionLimits limits,
+        ExtDiscoServiceProvider services,
+        Timers timers,
+        MeterRegistry registry) {
+    /**
+     * Returns whether {@code address} is the full JID of a session on this node whose client is connected through an
+     * edge proxy in the DMZ.
+     */
+    public boolean isOutside(Jid address) {
+        Endpoint endpoint = localSession(address);
+        return endpoint != null && endpoint.stream().connectionPeer().edge() != null;
+    }
+
+    /** Returns the session with this address if it is on this node. */
+    public @Nullable Endpoint localSession(Jid address) {
+        Binding binding = address instanceof FullJid full
+                ? cluster.directory().binding(full.bareJid().toString(), full.resource())
+                : null;
+        return binding == null ? null : endpoints.get(binding.session());
+    }
+
+    /**
+     * Returns the credential of the session that has sent a request, for storing it with whatever the request creates.
+     * Returns null if the sender is not a session, or no longer is. Must be called from the request's handler.
+     */
+    public @Nullable LoginCredential credentialOf(IqRequest request) {
+        Jid from = request.iq().from();
+        return from != null
+                        && localSession(from) instanceof ClientSession session
+                        && session.loop().inEventLoop()
+                ? session.credential()
+                : null;
+    }
+
+    /** Returns the principal to which the requests of this address are charged. */
+    public Principal principalOf(Jid address) {
+        Endpoint session = localSession(address);
+        return session == null ? priorities().principal(address) : session.principal();
+    }
+
+    /**
+     * Returns a lookup that gives the priority of a JID when memory is scarce. The lookup gives no special priority to
+     * the accounts of Jitsi Meet's programs, such as the focus, and does not know the spaces of guests.
+     */
+    public JidPriorityClassifier priorities() {
+        return new JidPriorityClassifier(
+                accounts,
+                domains,
+                new ComponentNames(callBridges, domains)::isComponent,
+                account -> false,
+                guest -> null);
+    }
+}

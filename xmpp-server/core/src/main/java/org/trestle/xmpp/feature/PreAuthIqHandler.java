@@ -1,0 +1,22 @@
+package org.trestle.xmpp.feature;
+
+import java.net.InetAddress;
+import java.util.concurrent.CompletionStage;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Stanza;
+
+/**
+ * Answers IQ requests from a client that has not authenticated. It runs on the stream's event loop, must not block, and
+ * may respond later.
+ */
+@FunctionalInterface
+public interface PreAuthIqHandler {
+
+    /**
+     * Returns the response.
+     *
+     * @param domain the local domain that the client has requested
+     * @param peer the client's address, for rate limits
+     */
+    CompletionStage<Stanza> handle(String domain, Iq request, InetAddress peer);
+}

@@ -1,0 +1,67 @@
+package org.trestle.xmpp.feature;
+
+import java.util.List;
+import java.util.function.Consumer;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.PresenceExtension;
+import org.trestle.xmpp.session.PresenceRules;
+
+/**
+ * Wraps the presence rules to add two hooks. Subscription stanzas pass the features' routing filters first, and a
+ * rejected one goes to the router, which refuses it like any other filtered stanza. Listeners are notified when a
+ * session sends available presence.
+ */
+record PresenceRulesHookDecorator(
+        PresenceRules rules, RouteHooks hooks, StanzaRouter router, List<Consumer<ClientSession>> listeners)
+        implements PresenceRules {
+
+    @Override
+    public void broadcast(ClientSession session, Presence presence, boolean initial) {
+        rules.broadcast(session, presence, initial);
+        if (presence.type() == Presence.Type.AVAILABLE) {
+            listeners.forEach(listener -> listener.accept(session));
+        }
+    }
+
+    @Override
+    public void migrated(ClientSession session) {
+        rules.migrated(session);
+        if (session.presence() != null) {
+            listeners.forEach(listener -> listener.accept(session));
+        }
+    }
+
+    @Override
+    public void subscription(ClientSession session, Presence sent) {
+        if (hooks.applyFilters(sent, session) == null) {
+            rules.subscription(session, sent);
+        } else {
+            router.route(sent, session);
+        }
+    }
+
+    @Override
+    public boolean isSubscriber(BareJid account, Jid watcher) {
+        return rules.isSubscriber(account, watcher);
+    }
+
+    @Override
+    public boolean isInRoster(BareJid account, Jid contact) {
+        return rules.isInRoster(account, contact);
+    }
+
+    @Override
+    public PresenceExtension extension() {
+        return rules.extension();
+    }
+
+    @Override
+    public void extend(PresenceExtension extension) {
+        rules.extend(extension);
+    }
+}

@@ -1,0 +1,72 @@
+package org.trestle.xmpp.policy;
+
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.protocol.jid.Jid;
+
+/**
+ * The domains whose accounts this server hosts: the keys of the replicated table {@code domains}, and the configured
+ * domains. A lookup costs one volatile read.
+ */
+public final class LocalDomains implements Predicate<String>, AutoCloseable {
+    /** The name of the replicated table whose keys are the hosted domains. */
+    public static final String TABLE = "domains";
+
+    private final Tables tables;
+    private final Supplier<? extends Collection<String>> configured;
+    private final ListenerRegistration subscription;
+    private volatile Set<String> domains = Set.of();
+    private volatile Consumer<String> removalListener = domain -> {};
+
+    public LocalDomains(Tables tables, Supplier<? extends Collection<String>> configured) {
+        this.tables = tables;
+        this.configured = configured;
+        this.subscription = tables.watch(TABLE, (before, after) -> refresh());
+        refresh();
+    }
+
+    /** Sets the listener for domains that are no longer served. It is called on the thread that applies the log. */
+    public void onRemoved(Consumer<String> listener) {
+        removalListener = listener;
+    }
+
+    /** Reads the configuration and the table again. */
+    public void refresh() {
+        Set<String> fresh = new HashSet<>();
+        for (String domain : configured.get()) {
+            fresh.add(Jid.canonicalDomain(domain));
+        }
+        for (Row row : tables.rows(TABLE)) {
+            fresh.add(row.key());
+        }
+        Set<String> before = domains;
+        domains = Set.copyOf(fresh);
+        for (String domain : before) {
+            if (!fresh.contains(domain)) {
+                removalListener.accept(domain);
+            }
+        }
+    }
+
+    @Override
+    public boolean test(String domain) {
+        return domains.contains(domain);
+    }
+
+    /** Returns all local domains, in no particular order. */
+    public Set<String> all() {
+        return domains;
+    }
+
+    @Override
+    public void close() {
+        subscription.close();
+    }
+}

@@ -1,0 +1,332 @@
+package org.trestle.xmpp.replication;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.EndpointMemoryAccounting;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
+import org.trestle.xmpp.endpoint.duplicate.LogPosition;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.PresenceSender;
+import org.trestle.xmpp.sm.ResumableStream;
+import org.trestle.xmpp.sm.StreamManagementReplication;
+import org.trestle.xmpp.sm.UnacknowledgedQueue;
+
+/**
+ * Replicates one resumable session: it encodes the session's changes as records for the standby, and withholds output until the
+ * standby has acknowledged it. It also owns the session's duplicate filter. Confined to the session's event loop.
+ */
+final class ReplicaWriter implements StreamManagementReplication {
+    /** The number of senders to which the duplicate filter is trimmed while the node is short of memory. */
+    private static final int SENDERS_UNDER_PRESSURE = 64;
+
+    private enum Mode {
+        /** The session is not resumable, has ended, or is suspended. */
+        OFF,
+        /**
+         * The session is moving to this node, and its state has not arrived yet. Stanzas for it are buffered, and
+         * checked for duplicates once the state is there.
+         */
+        AWAITING_REPLICA,
+        /** The session's changes are replicated whenever this node has a standby node. */
+        ACTIVE,
+        /** Replication is interrupted for lack of memory. It restarts when few stanzas are queued for the session. */
+        PAUSED
+    }
+
+    /**
+     * An outbound stanza that exists only on this node until the standby node acknowledges it. Its sender is on this
+     * node and is not resumable, so it will not resend the stanza after a failure.
+     */
+    private record SoleCopy(Stanza stanza, String sequenceId, int sequenceNumber) {}
+
+    private final ResumableStream stream;
+    private final ClientSession session;
+    private final SessionReplicator replicator;
+    private final Deque<SoleCopy> soleCopies = new ArrayDeque<>(0);
+    private Mode mode;
+    private @Nullable DuplicateFilter duplicateFilter;
+    private @Nullable List<StanzaAwaitingReplica> buffered;
+    private @Nullable UnreplicatedStanzas withheld;
+
+    // The Raft log position of the last stanza that was derived from the log and delivered to this session.
+    private long lastLogIndex;
+    private int lastIndexInEntry;
+
+    private boolean followsLog = true;
+    private boolean isDirty;
+    private boolean isStateDirty;
+
+    ReplicaWriter(ResumableStream stream, SessionReplicator replicator) {
+        this.stream = stream;
+        this.session = stream.session();
+        this.replicator = replicator;
+        this.mode = session.isRestoring() ? Mode.AWAITING_REPLICA : Mode.OFF;
+    }
+
+    static ReplicaWriter of(ClientSession session) {
+        return (ReplicaWriter) session.management().replication();
+    }
+
+    // The following methods start and stop the replication of the session.
+
+    @Override
+    public void start() {
+        mode = Mode.ACTIVE;
+        session.memory().replicated(replicator.hasStandby());
+        if (replicator.hasStandby()) {
+            replicator.replicateSnapshot(session);
+        }
+    }
+
+    @Override
+    public void stop() {
+        if (isWriting()) {
+            replicator.deleteReplica(session);
+        }
+        switchOff();
+    }
+
+    @Override
+    public void suspend() {
+        switchOff();
+        soleCopies.forEach(each ->
+                replicator.router().routeWhenServing(session.id(), each.stanza, each.sequenceId, each.sequenceNumber));
+        soleCopies.clear();
+    }
+
+    private void switchOff() {
+        if (mode != Mode.AWAITING_REPLICA) {
+            mode = Mode.OFF;
+        }
+        session.memory().replicated(false);
+    }
+
+    /**
+     * Pauses replication and deletes the session's replica on the standby node. Replication restarts once the session's
+     * queue of unacknowledged stanzas is short.
+     */
+    void pause() {
+        if (mode == Mode.ACTIVE) {
+            stop();
+            mode = Mode.PAUSED;
+        }
+    }
+
+    private void pauseIfTooLarge() {
+        if (isWriting() && session.memory().isTooLargeToReplicate()) {
+            session.context().memory().replicas().recordRefusal();
+            pause();
+        }
+    }
+
+    @Override
+    public void tick() {
+        EndpointMemoryAccounting memory = session.memory();
+        memory.replicated(isWriting());
+        if (mode == Mode.PAUSED
+                && memory.backlogBytes() <= MemoryLimits.SMALL_BACKLOG_BYTES
+                && !memory.isTooLargeToReplicate()) {
+            start();
+        }
+        if (duplicateFilter != null && session.admission().isUnderPressure()) {
+            duplicateFilter.trim(SENDERS_UNDER_PRESSURE);
+        }
+    }
+
+    @Override
+    public boolean isReplicated() {
+        return mode == Mode.ACTIVE;
+    }
+
+    private boolean isWriting() {
+        return mode == Mode.ACTIVE && replicator.hasStandby();
+    }
+
+    // The following methods detect stanzas that a sender resends after a failover.
+
+    @Override
+    public boolean isNew(String sequenceId, int sequenceNumber) {
+        if (mode == Mode.AWAITING_REPLICA) {
+            return true;
+        }
+        if (duplicateFilter == null) {
+            duplicateFilter = new DuplicateFilter();
+        }
+        return duplicateFilter.isNew(sequenceId, sequenceNumber);
+    }
+
+    @Override
+    public void advanceLogPosition(LogPosition position) {
+        lastLogIndex = position.index();
+        lastIndexInEntry = position.indexInEntry();
+    }
+
+    @Override
+    public long footprint() {
+        return duplicateFilter == null ? 0 : duplicateFilter.footprint();
+    }
+
+    // The following methods write replication records for the standby.
+
+    @Override
+    public void replicate(UnacknowledgedQueue.SentStanza sent, @Nullable StanzaSource source, StanzaOrigin origin) {
+        pauseIfTooLarge();
+        if (isWriting()) {
+            SessionReplica.writeSent(replicator.nextRecord(session), origin, sent);
+            if (origin.sequenceNumber() != 0 && source instanceof Endpoint local && !local.isResumable()) {
+                soleCopies.add(new SoleCopy(sent.stanza(), origin.sequenceId(), origin.sequenceNumber()));
+                replicator.whenReplicated(session, soleCopies::poll);
+            }
+        }
+    }
+
+    @Override
+    public void removeUnsent(BitSet ages) {
+        if (isWriting()) {
+            SessionReplica.writeRemoved(replicator.nextRecord(session), ages);
+        }
+    }
+
+    @Override
+    public void presenceReceived(boolean available, Jid sender, String senderSession) {
+        if (isWriting()) {
+            SessionReplica.writePresence(
+                    replicator.nextRecord(session), available, new PresenceSender(sender.toString(), senderSession));
+        }
+    }
+
+    @Override
+    public void countsChanged() {
+        if (!isDirty && isWriting()) {
+            isDirty = true;
+            replicator.markDirty(session, this);
+        }
+    }
+
+    @Override
+    public void stateChanged() {
+        pauseIfTooLarge();
+        if (mode == Mode.ACTIVE) {
+            isStateDirty = true;
+            countsChanged();
+        }
+    }
+
+    /**
+     * Writes replication records for the session's changed state and acknowledgement counts. Called at the end of the
+     * event loop iteration.
+     */
+    void writeScheduledRecords() {
+        isDirty = false;
+        if (mode == Mode.PAUSED || session.isClosed()) {
+            return;
+        }
+        if (isStateDirty) {
+            isStateDirty = false;
+            SessionReplica.writeState(replicator.nextRecord(session), SessionReplicaConverter.state(session));
+        }
+        SessionReplica.writeCounts(
+                replicator.nextRecord(session),
+                stream.inbound().delivered(),
+                stream.unacknowledged().acknowledged());
+    }
+
+    // The following methods withhold output until the standby has acknowledged it.
+
+    @Override
+    public void sendWhenReplicated(Stanza stanza) {
+        UnreplicatedStanzas queue = withheld == null ? new UnreplicatedStanzas(stream::sendNow) : withheld;
+        withheld = queue;
+        queue.add(stanza);
+        replicator.whenReplicated(session, queue);
+    }
+
+    @Override
+    public int withheld() {
+        return withheld == null ? 0 : withheld.size();
+    }
+
+    @Override
+    public void releaseWithheld(int remaining) {
+        while (withheld != null && withheld.size() > remaining) {
+            withheld.run();
+        }
+    }
+
+    @Override
+    public void discardWithheld() {
+        if (withheld != null) {
+            withheld.clear();
+            withheld = null;
+        }
+    }
+
+    // The following methods support the migration of the session between nodes.
+
+    /** Called when the session moves on. If it is still being restored, its next node delivers the later log entries. */
+    void stopFollowingLog() {
+        followsLog = false;
+    }
+
+    @Override
+    public void bufferUntilRestored(UnacknowledgedQueue.SentStanza sent, StanzaOrigin origin) {
+        if (!followsLog && origin.logPosition().index() != 0) {
+            return;
+        }
+        if (buffered == null) {
+            buffered = new ArrayList<>();
+        }
+        buffered.add(new StanzaAwaitingReplica(sent, origin.sequenceId(), origin.sequenceNumber()));
+        session.memory().retain(sent.stanza());
+    }
+
+    @Override
+    public List<UnacknowledgedQueue.SentStanza> drainBuffered() {
+        return removeBuffered().stream().map(StanzaAwaitingReplica::sent).toList();
+    }
+
+    private List<StanzaAwaitingReplica> removeBuffered() {
+        List<StanzaAwaitingReplica> all = buffered == null ? List.of() : buffered;
+        buffered = null;
+        all.forEach(each -> session.memory().release(each.sent().stanza()));
+        return all;
+    }
+
+    /** Returns a replica with the session's state, counts and duplicate filter, but without its queue. */
+    SessionReplica newReplica() {
+        return new SessionReplica(
+                session.address().toString(),
+                SessionReplicaConverter.state(session),
+                stream.inbound().delivered(),
+                stream.unacknowledged().acknowledged(),
+                duplicateFilter == null ? new DuplicateFilter() : duplicateFilter,
+                lastLogIndex,
+                lastIndexInEntry);
+    }
+
+    /**
+     * Restores the duplicate filter and the log position from the replica of a migrated session. Then queues the
+     * stanzas that were buffered during the migration, except for duplicates.
+     */
+    void restore(SessionReplica replica) {
+        mode = Mode.OFF;
+        duplicateFilter = replica.duplicateFilter();
+        lastLogIndex = replica.logIndex();
+        lastIndexInEntry = replica.indexInEntry();
+        for (StanzaAwaitingReplica each : StanzaAwaitingReplica.inOrder(removeBuffered())) {
+            if (each.sequenceNumber() == 0 || isNew(each.sender(), each.sequenceNumber())) {
+                stream.unacknowledged().add(each.sent());
+            }
+        }
+    }
+}

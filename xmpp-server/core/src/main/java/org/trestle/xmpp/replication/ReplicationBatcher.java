@@ -1,0 +1,184 @@
+package org.trestle.xmpp.replication;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.EventLoop;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.StandbyAssignment.Standby;
+import org.trestle.protocol.stanza.StanzaCodec;
+import org.trestle.xmpp.route.bus.FrameType;
+import org.trestle.xmpp.session.ClientSession;
+
+/**
+ * Collects the replication records of one event loop into one frame per loop iteration. The standby acknowledges a
+ * frame before clients receive the stanzas in it. Confined to that event loop.
+ */
+final class ReplicationBatcher {
+    /** A batch above this size is sent without waiting for the end of the iteration. */
+    private static final int MAX_BATCH_BYTES = 32 << 10;
+
+    private static final int MIN_BUFFER_BYTES = 1 << 10;
+
+    private final EventLoop loop;
+    private final NodeBus bus;
+    private final Supplier<@Nullable Standby> standby;
+    private final Runnable onSendFailed;
+    private final TasksAwaitingStandbyAck unconfirmed;
+    private List<ReplicaWriter> dirty = new ArrayList<>();
+    private @Nullable ByteBuf batch;
+    private boolean flushScheduled;
+    private boolean ackAwaited;
+    private long sentBytes;
+
+    /**
+     * The initial capacity of the next batch's buffer. It is estimated from the size of the previous batch, which
+     * avoids the copying that growing a buffer needs.
+     */
+    private int expectedBytes = MIN_BUFFER_BYTES;
+
+    /** @param onSendFailed called when a frame could not be sent, which leaves the standby's replicas incomplete */
+    ReplicationBatcher(
+            EventLoop loop,
+            NodeBus bus,
+            TasksAwaitingStandbyAck unconfirmed,
+            Supplier<@Nullable Standby> standby,
+            Runnable onSendFailed) {
+        this.loop = loop;
+        this.bus = bus;
+        this.unconfirmed = unconfirmed;
+        this.standby = standby;
+        this.onSendFailed = onSendFailed;
+    }
+
+    EventLoop loop() {
+        return loop;
+    }
+
+    /** Returns the bytes of all frames so far, including the one that is being filled. */
+    long sentBytes() {
+        return sentBytes + (batch == null ? 0 : batch.readableBytes());
+    }
+
+    /** Starts a record for the session and returns the buffer to write it to. */
+    ByteBuf nextRecord(ClientSession session) {
+        if (batch != null && batch.readableBytes() > MAX_BATCH_BYTES) {
+            send();
+        }
+        ByteBuf out = batch();
+        StanzaCodec.text(out, session.id());
+        return out;
+    }
+
+    private ByteBuf batch() {
+        ByteBuf out = batch;
+        if (out == null) {
+            out = frame(expectedBytes);
+            batch = out;
+        }
+        scheduleFlush();
+        return out;
+    }
+
+    /** Schedules a writer to write its pending records at the end of the iteration. */
+    void markDirty(ReplicaWriter writer) {
+        dirty.add(writer);
+        scheduleFlush();
+    }
+
+    private void scheduleFlush() {
+        if (!flushScheduled) {
+            flushScheduled = true;
+            loop.execute(this::flush);
+        }
+    }
+
+    /**
+     * Runs {@code task} when the standby has acknowledged the records so far; see
+     * {@link SessionReplicator#whenReplicated}.
+     */
+    void whenReplicated(Runnable task) {
+        if (standby.get() == null) {
+            unconfirmed.confirm(unconfirmed.count());
+            task.run();
+        } else {
+            unconfirmed.add(task);
+            ackAwaited = true;
+            batch();
+        }
+    }
+
+    /** Runs {@code task} when all other nodes have acknowledged what this event loop has sent so far. */
+    void whenAllPeersAcknowledge(Runnable task) {
+        flush();
+        bus.onAcknowledged(task);
+    }
+
+    /**
+     * Runs {@code task} when the standby has acknowledged what this event loop has sent so far. It never runs if the
+     * standby is lost first.
+     */
+    void whenStandbyAcknowledges(Runnable task) {
+        flush();
+        Standby to = standby.get();
+        if (to != null
+                && bus.sendUrgently(to.node(), frame(MIN_BUFFER_BYTES), task) == NodeBus.SendResult.UNREACHABLE) {
+            onSendFailed.run();
+        }
+    }
+
+    private static ByteBuf frame(int bytes) {
+        return ByteBufAllocator.DEFAULT.buffer(bytes).writeByte(FrameType.REPLICATION);
+    }
+
+    private void flush() {
+        flushScheduled = true; // Records written during the flush join this batch and do not schedule another flush.
+        List<ReplicaWriter> now = dirty;
+        if (!now.isEmpty()) {
+            dirty = new ArrayList<>();
+            now.forEach(ReplicaWriter::writeScheduledRecords);
+        }
+        flushScheduled = false;
+        send();
+    }
+
+    private void send() {
+        ByteBuf out = batch;
+        batch = null;
+        Standby to = standby.get();
+        if (out == null) {
+            return;
+        }
+        sentBytes += out.readableBytes();
+        if (to == null) {
+            out.release();
+            return;
+        }
+        expectedBytes = Math.min(MAX_BATCH_BYTES, out.readableBytes()) + MIN_BUFFER_BYTES;
+        long count = unconfirmed.count();
+        boolean urgent = ackAwaited;
+        ackAwaited = false;
+        NodeBus.SendResult result = urgent
+                ? bus.sendUrgently(to.node(), out, () -> unconfirmed.confirm(count))
+                : bus.sendOrQueue(to.node(), out);
+        if (result == NodeBus.SendResult.UNREACHABLE) {
+            onSendFailed.run();
+        }
+    }
+
+    /**
+     * Discards the current batch and runs all tasks that wait for an acknowledgement. Called when the standby node is
+     * gone or is about to receive full snapshots.
+     */
+    void reset() {
+        ByteBuf old = batch;
+        batch = null;
+        if (old != null) {
+            old.release();
+        }
+        unconfirmed.confirm(unconfirmed.count());
+    }
+}

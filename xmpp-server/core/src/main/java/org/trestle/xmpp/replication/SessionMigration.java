@@ -1,0 +1,301 @@
+package org.trestle.xmpp.replication;
+
+import io.netty.channel.EventLoop;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.time.Timers;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionLifecycle;
+import org.trestle.xmpp.session.Sessions;
+import org.trestle.xmpp.sm.DisconnectedPlaceholderStream;
+import org.trestle.xmpp.sm.RemoteResumption;
+import org.trestle.xmpp.stream.XmppStream;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
+
+/**
+ * Moves sessions from other nodes to this one, either because the client resumes here or because this node adopts a
+ * detached session. One log entry moves the session in the directory, and this node then fetches the state from the
+ * node that last had it.
+ */
+final class SessionMigration implements RemoteResumption {
+    private static final Logger LOG = LoggerFactory.getLogger(SessionMigration.class);
+
+    /** How long a resuming client waits for its previous node to answer or be declared lost. */
+    private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(8);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final Duration QUERY_INTERVAL = Duration.ofMillis(250);
+
+    /**
+     * How long the restoration of a migrated session is delayed while its previous node is still running. Other nodes
+     * may have sent stanzas to that node before they learned of the move. The delay lets these stanzas be forwarded
+     * here and sorted into order.
+     */
+    private static final int IN_FLIGHT_GRACE_MILLIS = 150;
+
+    /**
+     * A session whose migration to this node is in progress.
+     *
+     * @param arrived completes with its directory entry when this node has applied a move of the session to itself
+     */
+    private record IncomingSession(
+            ClientSession session, CompletableFuture<Binding> arrived, CompletableFuture<SessionReplica> replica) {}
+
+    private final Sessions sessions;
+    private final Cluster cluster;
+    private final Endpoints endpoints;
+    private final SessionReplicator replicator;
+    private final Timers timers;
+    private final HandoverFallback fallback;
+    private final Map<String, IncomingSession> incoming = new ConcurrentHashMap<>();
+
+    SessionMigration(Sessions sessions, Cluster cluster, Endpoints endpoints, SessionReplicator replicator) {
+        this.sessions = sessions;
+        this.cluster = cluster;
+        this.endpoints = endpoints;
+        this.replicator = replicator;
+        this.timers = sessions.context().timers();
+        this.fallback = new HandoverFallback(cluster, replicator.store(), timers);
+    }
+
+    void nodeLost(NodeId node) {
+        fallback.nodeLost(node);
+    }
+
+    @Override
+    public boolean isIncoming(String session) {
+        return incoming.containsKey(session);
+    }
+
+    /** Runs {@code task} after a short delay, for retries. */
+    private <T> CompletionStage<T> retryShortly(Supplier<? extends CompletionStage<T>> task) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        timers.after(
+                POLL_INTERVAL,
+                () -> task.get().whenComplete((value, failed) -> {
+                    if (failed == null) {
+                        result.complete(value);
+                    } else {
+                        result.completeExceptionally(failed);
+                    }
+                }));
+        return result;
+    }
+
+    @Override
+    public CompletionStage<ResumeResult> resume(XmppStream stream, Binding knownBinding, int acknowledged) {
+        return migrate(
+                stream,
+                knownBinding,
+                acknowledged,
+                () -> moveHere(knownBinding, timers.nanos() + LOCATE_TIMEOUT.toNanos()));
+    }
+
+    /** Moves the session here, and retries from its new location if another node moved it first. */
+    private CompletionStage<Optional<Binding>> moveHere(Binding knownBinding, long deadlineNanos) {
+        return locate(knownBinding, deadlineNanos)
+                .thenCompose(from -> from.isEmpty()
+                        ? CompletableFuture.completedFuture(from)
+                        : cluster.directory()
+                                .move(from.get())
+                                .thenCompose(moved -> moved.isEmpty() && isAtAnotherNode(knownBinding)
+                                        ? retryShortly(() -> moveHere(knownBinding, deadlineNanos))
+                                        : CompletableFuture.completedFuture(moved)));
+    }
+
+    private boolean isAtAnotherNode(Binding knownBinding) {
+        Binding now = cluster.directory().binding(knownBinding.account(), knownBinding.resource());
+        return now != null
+                && now.session().equals(knownBinding.session())
+                && (now.waiting() || !now.node().equals(cluster.self()));
+    }
+
+    /**
+     * Moves a session to this node without a client connection, if its directory entry still matches {@code from}. The
+     * session then waits here for its client to resume.
+     */
+    CompletionStage<ResumeResult> adopt(Binding from, EventLoop loop) {
+        return migrate(
+                new DisconnectedPlaceholderStream(loop),
+                from,
+                null,
+                () -> cluster.directory().move(from));
+    }
+
+    private CompletionStage<ResumeResult> migrate(
+            XmppStream stream,
+            Binding knownBinding,
+            @Nullable Integer acknowledged,
+            Supplier<CompletionStage<Optional<Binding>>> move) {
+        ClientSession session =
+                sessions.create(knownBinding.session(), jid(knownBinding), stream, SessionLifecycle.Phase.RESTORING);
+        IncomingSession now = new IncomingSession(session, new CompletableFuture<>(), new CompletableFuture<>());
+        if (incoming.putIfAbsent(session.id(), now) != null) {
+            return CompletableFuture.completedFuture(new ResumeResult.NotNow());
+        }
+        endpoints.setExpected(session.id(), true);
+        CompletableFuture<ResumeResult> result = new CompletableFuture<>();
+        // The move of an earlier attempt that had timed out may take effect first, and make this one fail.
+        CompletionStage<Optional<Binding>> requested = move.get();
+        requested
+                .handle((moved, failed) -> failed == null && moved.isPresent())
+                .thenCompose(
+                        hasMoved -> hasMoved || !now.arrived.isDone() ? requested : now.arrived.thenApply(Optional::of))
+                .thenCompose(moved -> moved.isEmpty()
+                        ? CompletableFuture.completedFuture(null)
+                        : now.replica.thenApply(replica -> (Runnable) () -> SessionReplicaConverter.restore(
+                                session, replica, moved.get(), acknowledged, sessions.sessionContext())))
+                .whenComplete((restore, failed) -> session.onLoop(() -> {
+                    incoming.remove(session.id());
+                    endpoints.setExpected(session.id(), false);
+                    ResumeResult outcome = restore == null ? failed(session, failed) : restored(session, restore);
+                    sessions.sessionContext().failover().releaseBuffered(knownBinding);
+                    result.complete(outcome);
+                }));
+        return result;
+    }
+
+    private ResumeResult restored(ClientSession session, Runnable restore) {
+        restore.run();
+        if (session.isSuperseded()) {
+            session.dropConnection();
+            // This node was fenced while the session was moving here. Keep the session, and let the client retry.
+            return new ResumeResult.NotNow();
+        }
+        sessions.context().meters().resumed();
+        return new ResumeResult.Resumed(session, session.management().handled());
+    }
+
+    private ResumeResult failed(ClientSession session, @Nullable Throwable failure) {
+        sessions.context().meters().resumptionRefused();
+        if (endpoints.get(session.id()) != session) {
+            return failure == null ? notFound() : new ResumeResult.NotNow();
+        }
+        LOG.info(
+                "session={} ended: its previous node did not hand over its state: {}",
+                session.address().bareJid(),
+                String.valueOf(failure));
+        session.closed();
+        return notFound();
+    }
+
+    static FullJid jid(Binding binding) {
+        return BareJid.of(binding.account()).withResource(binding.resource());
+    }
+
+    private static ResumeResult notFound() {
+        return new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, null);
+    }
+
+    /**
+     * Waits until the session can be moved to this node, because its current node was lost or has confirmed that it can
+     * hand the session over. The result is the session's directory entry at that moment, or empty if the session has
+     * ended. Fails if the current node does not answer in time.
+     */
+    private CompletionStage<Optional<Binding>> locate(Binding knownBinding, long deadlineNanos) {
+        CompletableFuture<Optional<Binding>> location = new CompletableFuture<>();
+        AtomicBoolean denied = new AtomicBoolean();
+        pollDirectory(knownBinding, deadlineNanos, location, denied);
+        queryHostNode(knownBinding, location, denied);
+        return location;
+    }
+
+    /**
+     * Polls the session's node until it confirms that it has the session. A negative answer is not final, because the
+     * session may still be moving to that node, or may just have been reassigned to that node's standby.
+     */
+    private void queryHostNode(
+            Binding knownBinding, CompletableFuture<Optional<Binding>> location, AtomicBoolean denied) {
+        Binding now = cluster.directory().binding(knownBinding.account(), knownBinding.resource());
+        if (now != null && !location.isDone()) {
+            replicator.hostsSession(now.node(), knownBinding.session()).whenComplete((isHosted, failed) -> {
+                if (Boolean.TRUE.equals(isHosted)) {
+                    location.complete(Optional.of(now));
+                } else {
+                    denied.set(failed == null);
+                    timers.after(QUERY_INTERVAL, () -> queryHostNode(knownBinding, location, denied));
+                }
+            });
+        }
+    }
+
+    private void pollDirectory(
+            Binding knownBinding,
+            long deadlineNanos,
+            CompletableFuture<Optional<Binding>> location,
+            AtomicBoolean denied) {
+        Binding now = cluster.directory().binding(knownBinding.account(), knownBinding.resource());
+        if (now == null || !now.session().equals(knownBinding.session())) {
+            location.complete(Optional.empty());
+        } else if (now.waiting()) {
+            location.complete(Optional.of(now));
+        } else if (timers.nanos() - deadlineNanos >= 0) {
+            if (denied.get()) {
+                location.complete(Optional.empty());
+            } else {
+                // The session may still exist, so the client must keep its resumption ID and retry.
+                location.completeExceptionally(new ClusterUnavailableException("the session's node does not answer"));
+            }
+        } else if (!location.isDone()) {
+            timers.after(POLL_INTERVAL, () -> pollDirectory(knownBinding, deadlineNanos, location, denied));
+        }
+    }
+
+    /**
+     * Registers a session that a Raft log entry has moved to this node, and fetches its state from the previous node.
+     *
+     * @param isReplay whether this node is replaying old log entries at startup
+     */
+    void movedHere(Binding before, Binding after, boolean isReplay) {
+        if (!isIncoming(after.session()) && !isReplay && cluster.bus().loop() instanceof EventLoop loop) {
+            // This node requested the move, but stopped waiting for it: the request timed out before its log entry was
+            // committed. This node may even be fenced by now. Restore the session without a connection, so that the
+            // client can retry its resumption.
+            migrate(
+                    new DisconnectedPlaceholderStream(loop),
+                    after,
+                    null,
+                    () -> CompletableFuture.completedFuture(Optional.of(after)));
+        }
+        IncomingSession now = incoming.get(after.session());
+        if (now != null) {
+            boolean isRecovered = endpoints.get(after.session()) != null;
+            now.arrived.complete(after);
+            sessions.register(now.session);
+            sessions.sessionContext().failover().releaseBuffered(after);
+            fallback.guard(before, replicator.fetch(before.node(), after.session()))
+                    .whenComplete((replica, failed) -> {
+                        if (failed != null) {
+                            now.replica.completeExceptionally(failed);
+                        } else if (before.waiting() && !isRecovered) {
+                            now.replica.complete(replica);
+                        } else {
+                            now.session
+                                    .loop()
+                                    .schedule(
+                                            () -> now.replica.complete(replica),
+                                            IN_FLIGHT_GRACE_MILLIS,
+                                            TimeUnit.MILLISECONDS);
+                        }
+                    });
+        }
+    }
+}

@@ -1,0 +1,426 @@
+package org.trestle.xmpp.replication;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaCodec;
+import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
+import org.trestle.xmpp.endpoint.duplicate.LogPosition;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.policy.StreamManagementLimits;
+import org.trestle.xmpp.session.FailoverRouting;
+import org.trestle.xmpp.session.PresenceSender;
+import org.trestle.xmpp.sm.UnacknowledgedQueue;
+
+/**
+ * The state from which another node can continue a session. The standby holds one replica per session and applies each
+ * change as a replication record. This class is not thread-safe: code that shares an instance synchronizes on it.
+ */
+final class SessionReplica {
+    private static final int STATE = 2;
+    private static final int SENT = 3;
+    private static final int COUNTS = 4;
+    private static final int PRESENT = 5;
+    private static final int ABSENT = 6;
+
+    /**
+     * The type of the replication record that removes unsent stanzas from the queue. It is written only for
+     * disconnected sessions whose client can be woken, for example by a push notification. Such sessions require
+     * cluster feature level 5.
+     */
+    private static final int REMOVED = 16;
+
+    // Estimates of the heap overhead of Java objects, in addition to the data: per replica, per queued stanza and per
+    // presence record.
+    private static final int REPLICA_OVERHEAD_BYTES = 640;
+    private static final int STANZA_OVERHEAD_BYTES = 32;
+    private static final int PRESENT_OVERHEAD_BYTES = 152;
+
+    /**
+     * A stanza that results from a Raft log entry, such as a room message, with its position in the log. Every node
+     * computes such stanzas and delivers them to its own sessions.
+     */
+    private record LogStanza(long logIndex, int indexInEntry, Stanza stanza, boolean copy, int sharedBytes) {
+        boolean isAfter(long otherLogIndex, int otherIndexInEntry) {
+            return logIndex > otherLogIndex || (logIndex == otherLogIndex && indexInEntry > otherIndexInEntry);
+        }
+    }
+
+    private final String address;
+    private byte[] state;
+    private int handled;
+    private int acknowledged;
+    private final Deque<byte[]> unacknowledged = new ArrayDeque<>(2);
+    /** The size of the stanzas that are queued for the client. */
+    private long bytes;
+
+    /**
+     * The size of the queued payloads that this replica shares with another replica. They are included in
+     * {@link #bytes}, but only the other replica counts them in its memory footprint.
+     */
+    private long sharedBytes;
+
+    private long presentBytes;
+    private DuplicateFilter duplicateFilter;
+    private final Set<PresenceSender> present = new LinkedHashSet<>(0);
+    private final Deque<LogStanza> fromLog = new ArrayDeque<>(1);
+    private long logIndex;
+    private int indexInEntry;
+    private boolean followsLog = true;
+    private int committed;
+
+    SessionReplica(
+            String address,
+            SessionState state,
+            int handled,
+            int acknowledged,
+            DuplicateFilter duplicateFilter,
+            long logIndex,
+            int indexInEntry) {
+        this(address, state.encode(), handled, acknowledged, duplicateFilter, logIndex, indexInEntry);
+    }
+
+    private SessionReplica(
+            String address,
+            byte[] state,
+            int handled,
+            int acknowledged,
+            DuplicateFilter duplicateFilter,
+            long logIndex,
+            int indexInEntry) {
+        this.address = address;
+        this.state = state;
+        this.handled = handled;
+        this.acknowledged = acknowledged;
+        this.duplicateFilter = duplicateFilter;
+        this.logIndex = logIndex;
+        this.indexInEntry = indexInEntry;
+    }
+
+    /** Returns the full JID of the session. */
+    String address() {
+        return address;
+    }
+
+    /** Returns an estimate of the heap that this replica holds, in bytes. */
+    long footprint() {
+        return REPLICA_OVERHEAD_BYTES
+                + address.length()
+                + state.length
+                + (bytes - sharedBytes)
+                + (long) unacknowledged.size() * STANZA_OVERHEAD_BYTES
+                + duplicateFilter.footprint()
+                + presentBytes;
+    }
+
+    private void present(boolean available, PresenceSender sender) {
+        if (available ? present.add(sender) : present.remove(sender)) {
+            int size = PRESENT_OVERHEAD_BYTES
+                    + sender.jid().length()
+                    + sender.session().length();
+            presentBytes += available ? size : -size;
+        }
+    }
+
+    // The following methods encode and apply replication records. The session's node writes them, and the standby
+    // applies them.
+
+    static void writeState(ByteBuf out, SessionState state) {
+        out.writeByte(STATE);
+        bytes(out, state.encode());
+    }
+
+    /** Writes the record of an outbound stanza. */
+    static void writeSent(ByteBuf out, StanzaOrigin origin, UnacknowledgedQueue.SentStanza sent) {
+        out.writeByte(SENT);
+        StanzaCodec.text(out, origin.sequenceId());
+        out.writeInt(origin.sequenceNumber());
+        LogPosition position = origin.logPosition();
+        StanzaCodec.number(out, position.index());
+        StanzaCodec.number(out, position.indexInEntry());
+        int lengthIndex = out.writerIndex();
+        out.writeInt(0);
+        write(out, sent);
+        out.setInt(lengthIndex, out.writerIndex() - lengthIndex - Integer.BYTES);
+    }
+
+    static void writeRemoved(ByteBuf out, BitSet ages) {
+        out.writeByte(REMOVED);
+        bytes(out, ages.toByteArray());
+    }
+
+    static void writeCounts(ByteBuf out, int handled, int acknowledged) {
+        out.writeByte(COUNTS).writeInt(handled).writeInt(acknowledged);
+    }
+
+    static void writePresence(ByteBuf out, boolean available, PresenceSender sender) {
+        out.writeByte(available ? PRESENT : ABSENT);
+        StanzaCodec.text(out, sender.jid());
+        StanzaCodec.text(out, sender.session());
+    }
+
+    /** Applies the next replication record in the buffer. */
+    void applyRecord(ByteBuf in) {
+        int kind = in.readByte();
+        switch (kind) {
+            case STATE -> state = bytes(in);
+            case SENT -> {
+                String sender = StanzaCodec.text(in);
+                int number = in.readInt();
+                if (!sender.isEmpty()) {
+                    duplicateFilter.isNew(sender, number);
+                }
+                advanceLogPosition(StanzaCodec.number(in), (int) StanzaCodec.number(in));
+                byte[] sent = new byte[in.readInt()];
+                in.readBytes(sent);
+                unacknowledged.add(sent);
+                bytes += sent.length;
+            }
+            case COUNTS -> {
+                handled = in.readInt();
+                acknowledge(in.readInt());
+            }
+            case REMOVED -> remove(BitSet.valueOf(bytes(in)));
+            case PRESENT -> present(true, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
+            case ABSENT -> present(false, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
+            default -> throw new IllegalArgumentException("unknown replication record type " + kind);
+        }
+    }
+
+    private void remove(BitSet ages) {
+        for (int age = unacknowledged.size() - 1; age >= 0; age--) {
+            byte[] sent = unacknowledged.remove();
+            if (ages.get(age)) {
+                bytes -= sent.length;
+            } else {
+                unacknowledged.add(sent);
+            }
+        }
+    }
+
+    private void acknowledge(int count) {
+        for (int fresh = count - acknowledged; fresh > 0 && !unacknowledged.isEmpty(); fresh--) {
+            bytes -= unacknowledged.remove().length;
+        }
+        acknowledged = count;
+    }
+
+    // The following methods track stanzas that are derived from the Raft log, such as room messages.
+
+    private void advanceLogPosition(long newLogIndex, int newIndexInEntry) {
+        if (newLogIndex != 0) {
+            logIndex = newLogIndex;
+            indexInEntry = newIndexInEntry;
+            while (!fromLog.isEmpty() && !fromLog.element().isAfter(logIndex, indexInEntry)) {
+                LogStanza sent = fromLog.remove();
+                bytes -= sent.stanza.footprint();
+                sharedBytes -= sent.sharedBytes;
+            }
+        }
+    }
+
+    /**
+     * Queues a stanza that results from a Raft log entry, such as a room message. It stays queued until the session's
+     * node reports that it has sent the stanza to the client. If that node fails, the queue therefore contains the
+     * stanzas that the client still needs.
+     *
+     * @param shared whether another replica holds the same payload and already counts its memory
+     * @return false if the stanzas queued for the client exceed the limits
+     */
+    boolean appendFromLog(
+            Stanza stanza,
+            long newLogIndex,
+            int newIndexInEntry,
+            boolean copy,
+            boolean shared,
+            StreamManagementLimits limits) {
+        LogStanza logStanza =
+                new LogStanza(newLogIndex, newIndexInEntry, stanza, copy, shared ? stanza.payload().length : 0);
+        if (followsLog && logStanza.isAfter(logIndex, indexInEntry)) {
+            fromLog.add(logStanza);
+            bytes += stanza.footprint();
+            sharedBytes += logStanza.sharedBytes;
+        }
+        return fromLog.size() + unacknowledged.size() <= limits.stanzas() && bytes <= limits.bytes();
+    }
+
+    /**
+     * Stops queuing the stanzas that result from Raft log entries, and removes those of the entries after the session's
+     * move. Its new node delivers these stanzas itself.
+     */
+    void stopFollowingLog(long moveIndex) {
+        followsLog = false;
+        while (!fromLog.isEmpty() && fromLog.getLast().logIndex > moveIndex) {
+            LogStanza later = fromLog.removeLast();
+            bytes -= later.stanza.footprint();
+            sharedBytes -= later.sharedBytes;
+        }
+    }
+
+    // The following methods encode and decode a full snapshot of the replica.
+
+    void write(ByteBuf out) {
+        StanzaCodec.text(out, address);
+        bytes(out, state);
+        out.writeInt(handled).writeInt(acknowledged);
+        StanzaCodec.number(out, unacknowledged.size() + fromLog.size());
+        unacknowledged.forEach(each -> bytes(out, each));
+        for (LogStanza each : fromLog) {
+            ByteBuf sent = Unpooled.buffer(256);
+            write(sent, UnacknowledgedQueue.SentStanza.fromLog(each.stanza, each.copy));
+            bytes(out, ByteBufUtil.getBytes(sent));
+        }
+        duplicateFilter.write(out);
+        StanzaCodec.number(out, present.size());
+        for (PresenceSender each : present) {
+            StanzaCodec.text(out, each.jid());
+            StanzaCodec.text(out, each.session());
+        }
+        StanzaCodec.number(out, fromLog.isEmpty() ? logIndex : fromLog.getLast().logIndex);
+        StanzaCodec.number(out, fromLog.isEmpty() ? indexInEntry : fromLog.getLast().indexInEntry);
+    }
+
+    /**
+     * Records that the client's room message with this sequence number has been committed to the log. Only the latest
+     * number is kept, and 0 is ignored.
+     */
+    void committed(int number) {
+        if (number != 0 && (committed == 0 || number - committed > 0)) {
+            committed = number;
+        }
+    }
+
+    int committed() {
+        return committed;
+    }
+
+    /**
+     * Encodes the replica for the node that takes the session over, followed by the sequence number of the client's
+     * last committed room message. Earlier releases ignore that number.
+     */
+    void writeForHandover(ByteBuf out) {
+        write(out);
+        out.writeInt(committed);
+    }
+
+    static SessionReplica readHandover(ByteBuf in) {
+        SessionReplica replica = read(in);
+        replica.committed = in.readableBytes() >= Integer.BYTES ? in.readInt() : 0;
+        return replica;
+    }
+
+    static SessionReplica read(ByteBuf in) {
+        String address = StanzaCodec.text(in);
+        SessionReplica replica =
+                new SessionReplica(address, bytes(in), in.readInt(), in.readInt(), new DuplicateFilter(), 0, 0);
+        for (long count = StanzaCodec.number(in); count > 0; count--) {
+            byte[] sent = bytes(in);
+            replica.unacknowledged.add(sent);
+            replica.bytes += sent.length;
+        }
+        replica.duplicateFilter = DuplicateFilter.read(in);
+        for (long count = StanzaCodec.number(in); count > 0; count--) {
+            replica.present(true, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
+        }
+        replica.logIndex = StanzaCodec.number(in);
+        replica.indexInEntry = (int) StanzaCodec.number(in);
+        return replica;
+    }
+
+    private static void write(ByteBuf out, UnacknowledgedQueue.SentStanza sent) {
+        out.writeBoolean(sent.copy());
+        StanzaCodec.number(out, Math.max(0, sent.at().toEpochMilli()));
+        StanzaCodec.number(out, sent.position());
+        StanzaCodec.write(out, sent.stanza());
+    }
+
+    private static UnacknowledgedQueue.SentStanza sent(byte[] bytes) {
+        ByteBuf in = Unpooled.wrappedBuffer(bytes);
+        boolean copy = in.readBoolean();
+        Instant at = Instant.ofEpochMilli(StanzaCodec.number(in));
+        long position = StanzaCodec.number(in);
+        return new UnacknowledgedQueue.SentStanza(StanzaCodec.read(in), copy, at, position);
+    }
+
+    private static void bytes(ByteBuf out, byte[] bytes) {
+        StanzaCodec.number(out, bytes.length);
+        out.writeBytes(bytes);
+    }
+
+    private static byte[] bytes(ByteBuf in) {
+        long length = StanzaCodec.number(in);
+        if (length > in.readableBytes()) {
+            throw new IllegalArgumentException("truncated session replica");
+        }
+        byte[] bytes = new byte[(int) length];
+        in.readBytes(bytes);
+        return bytes;
+    }
+
+    /** Returns a throwaway replica that consumes the records of an unknown session. */
+    static SessionReplica unknown() {
+        return new SessionReplica("", new byte[0], 0, 0, new DuplicateFilter(), 0, 0);
+    }
+
+    /** Reroutes the unacknowledged stanzas of a session that has ended without being resumed (XEP-0198 5). */
+    void rerouteUnacknowledged(FailoverRouting router, String session) {
+        for (UnacknowledgedQueue.SentStanza sent : unacknowledged()) {
+            router.rerouteUnacknowledged(sent.stanza(), sent.copy(), sent.at(), sent.position(), session);
+        }
+    }
+
+    // Accessors for building a snapshot and restoring a session from it.
+
+    SessionState state() {
+        return SessionState.decode(state);
+    }
+
+    int handled() {
+        return handled;
+    }
+
+    int acknowledged() {
+        return acknowledged;
+    }
+
+    List<UnacknowledgedQueue.SentStanza> unacknowledged() {
+        List<UnacknowledgedQueue.SentStanza> all = new ArrayList<>(unacknowledged.size());
+        unacknowledged.forEach(each -> all.add(sent(each)));
+        return all;
+    }
+
+    void add(UnacknowledgedQueue.SentStanza sent) {
+        ByteBuf out = Unpooled.buffer(256);
+        write(out, sent);
+        unacknowledged.add(ByteBufUtil.getBytes(out));
+    }
+
+    void add(Set<PresenceSender> known) {
+        present.addAll(known);
+    }
+
+    DuplicateFilter duplicateFilter() {
+        return duplicateFilter;
+    }
+
+    Set<PresenceSender> presenceSenders() {
+        return Set.copyOf(present);
+    }
+
+    long logIndex() {
+        return logIndex;
+    }
+
+    int indexInEntry() {
+        return indexInEntry;
+    }
+}

@@ -1,0 +1,170 @@
+package org.trestle.xmpp.route;
+
+import io.netty.channel.EventLoop;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.DeliveryServices;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
+import org.trestle.xmpp.endpoint.order.StanzaPath;
+import org.trestle.xmpp.route.delivery.FailoverBuffer;
+import org.trestle.xmpp.route.delivery.StanzaBouncer;
+
+/** Predicts the path on which {@link Router} sends a stanza, and confirms that the stanzas on a path have arrived. */
+final class ClusterDeliveryPaths implements DeliveryPaths {
+    private static final String ROSTER = "jabber:iq:roster";
+    private static final String ARCHIVE = "urn:xmpp:mam:2";
+
+    /** A confirmation that all senders share who ask for one during the same iteration of an event loop. */
+    private static final class Confirmation {
+        final CompletableFuture<Void> received = new CompletableFuture<>();
+        boolean urgent;
+    }
+
+    private final Cluster cluster;
+    private final DeliveryServices delivery;
+    private final DomainClassifier domains;
+    private final Function<Jid, List<Jid>> realAddresses;
+    private final FailoverBuffer failoverBuffer;
+    private final LocalStanzaHandler services;
+    private final RouteHooks hooks;
+    private final Map<EventLoop, Confirmation> requested = new ConcurrentHashMap<>();
+
+    ClusterDeliveryPaths(
+            Cluster cluster,
+            DeliveryServices delivery,
+            DomainClassifier domains,
+            Function<Jid, List<Jid>> realAddresses,
+            FailoverBuffer failoverBuffer,
+            LocalStanzaHandler services,
+            RouteHooks hooks) {
+        this.cluster = cluster;
+        this.delivery = delivery;
+        this.domains = domains;
+        this.realAddresses = realAddresses;
+        this.failoverBuffer = failoverBuffer;
+        this.services = services;
+        this.hooks = hooks;
+    }
+
+    @Override
+    public StanzaPath pathOf(Stanza stanza, Jid from, Priority sender) {
+        Jid to = stanza.to();
+        if (to == null) {
+            return StanzaPath.BROADCAST;
+        }
+        if (stanza instanceof Presence presence && StanzaBouncer.isSubscription(presence.type())) {
+            return StanzaPath.CHANGE;
+        }
+        return switch (domains.of(to.domain())) {
+            case SERVICE -> services.domains().pathOf(stanza, to);
+            case ACCOUNTS -> pathToAccounts(stanza, to, from, sender);
+            case COMPONENT, ANOTHER_SERVER -> StanzaPath.DIRECT;
+        };
+    }
+
+    private StanzaPath pathToAccounts(Stanza stanza, Jid to, Jid from, Priority sender) {
+        if (stanza instanceof Message message) {
+            MessageArchiver archiver = hooks.archiver();
+            return archiver != null && archiver.isArchivedByRecipient(message, from, sender)
+                    ? StanzaPath.ARCHIVED
+                    : StanzaPath.DIRECT;
+        }
+        if (!(stanza instanceof Iq iq) || to instanceof FullJid) {
+            return StanzaPath.DIRECT;
+        }
+        // An archive query has the type set, although it changes nothing (XEP-0313 4).
+        if (iq.type() != Iq.Type.SET || iq.content().hasChild("query", ARCHIVE)) {
+            return StanzaPath.QUERY;
+        }
+        // Removing a contact cancels subscriptions, which the contact's node announces from the log.
+        return iq.content().hasChild("query", ROSTER) ? StanzaPath.CHANGE : StanzaPath.BROADCAST;
+    }
+
+    @Override
+    public long appliedIndex() {
+        return cluster.directory().appliedIndex();
+    }
+
+    @Override
+    public CompletionStage<?> awaitLogDeliveries(long index, @Nullable List<Jid> addressees) {
+        return cluster.tables()
+                .awaitAppliedEverywhere(
+                        index, slow -> addressees == null || addressees.stream().anyMatch(to -> mayServe(slow, to)));
+    }
+
+    /** Returns whether a node may deliver what the log holds for an account, or for the occupants of a room. */
+    private boolean mayServe(NodeId node, Jid addressee) {
+        return switch (domains.of(addressee.domain())) {
+            case ACCOUNTS -> hasSession(node, addressee);
+            case SERVICE ->
+                realAddresses.apply(addressee).stream()
+                        .anyMatch(each -> domains.of(each.domain()) != DomainKind.ACCOUNTS || hasSession(node, each));
+            case COMPONENT, ANOTHER_SERVER -> false;
+        };
+    }
+
+    private boolean hasSession(NodeId node, Jid account) {
+        return cluster.directory().bindings(account.bare().toString()).stream()
+                .anyMatch(session -> session.node().equals(node));
+    }
+
+    @Override
+    public CompletionStage<?> awaitDirectDeliveries(EventLoop loop, boolean urgent) {
+        Confirmation confirmation = requested.get(loop);
+        if (confirmation == null) {
+            Confirmation first = new Confirmation();
+            try {
+                loop.execute(() -> {
+                    requested.remove(loop);
+                    confirm(first);
+                });
+            } catch (RejectedExecutionException stopped) {
+                return first.received; // The node is shutting down, and confirms nothing more.
+            }
+            requested.put(loop, first);
+            confirmation = first;
+        }
+        confirmation.urgent |= urgent;
+        return confirmation.received;
+    }
+
+    @Override
+    public @Nullable CompletionStage<?> awaitBufferedMessage(EventLoop loop, Jid sender, Jid to) {
+        return failoverBuffer.awaitRelease(
+                loop,
+                sender,
+                account -> realAddresses.apply(to.bare()).stream()
+                        .anyMatch(each -> each.bare().toString().equals(account)));
+    }
+
+    private void confirm(Confirmation confirmation) {
+        CompletableFuture<Void> fromThisLoop = new CompletableFuture<>();
+        CompletableFuture<Void> fromFederation = new CompletableFuture<>();
+        awaitFrames(confirmation.urgent, fromThisLoop);
+        // Stanzas for other servers go from federation's event loop to the nodes that own the links.
+        delivery.remoteDomains().afterSent(() -> awaitFrames(confirmation.urgent, fromFederation));
+        fromThisLoop.runAfterBoth(fromFederation, () -> confirmation.received.complete(null));
+    }
+
+    private void awaitFrames(boolean urgent, CompletableFuture<Void> acknowledged) {
+        cluster.bus().onAcknowledged(() -> acknowledged.complete(null));
+        if (urgent && !acknowledged.isDone()) {
+            cluster.bus().requestAcknowledgements();
+        }
+    }
+}

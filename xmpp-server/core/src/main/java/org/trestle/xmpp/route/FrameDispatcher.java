@@ -1,0 +1,142 @@
+package org.trestle.xmpp.route;
+
+import io.netty.buffer.ByteBuf;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.Frame;
+import org.trestle.xmpp.route.bus.FrameCodec;
+import org.trestle.xmpp.route.bus.FrameType;
+import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
+import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.bus.RoutingFrameSender;
+import org.trestle.xmpp.route.bus.StanzaDropReason;
+import org.trestle.xmpp.route.component.ComponentRouter;
+import org.trestle.xmpp.route.delivery.PresenceTracker;
+import org.trestle.xmpp.route.delivery.RemoteBackpressure;
+import org.trestle.xmpp.route.delivery.RouterDependencies;
+import org.trestle.xmpp.route.delivery.StanzaDispatcher;
+
+/**
+ * Dispatches every frame that arrives on the node bus by its {@link FrameType}. It runs on the event loop that has read the
+ * frame.
+ */
+final class FrameDispatcher {
+    private final RouterDependencies dependencies;
+    private final RoutingFrameSender link;
+    private final Consumer<Envelope> router;
+    private final StanzaDispatcher delivery;
+    private final ComponentRouter components;
+    private final PresenceTracker presenceTracker;
+    private final RemoteBackpressure backpressure;
+    private final BiConsumer<NodeId, ByteBuf> replication;
+    private final RouteMeters meters;
+
+    FrameDispatcher(
+            RouterDependencies dependencies,
+            RoutingFrameSender link,
+            Consumer<Envelope> router,
+            StanzaDispatcher delivery,
+            ComponentRouter components,
+            PresenceTracker presenceTracker,
+            RemoteBackpressure backpressure,
+            BiConsumer<NodeId, ByteBuf> replication,
+            RouteMeters meters) {
+        this.dependencies = dependencies;
+        this.link = link;
+        this.router = router;
+        this.delivery = delivery;
+        this.components = components;
+        this.presenceTracker = presenceTracker;
+        this.backpressure = backpressure;
+        this.replication = replication;
+        this.meters = meters;
+    }
+
+    /** Starts to receive frames from the node bus, including late frames from nodes that have been declared lost. */
+    void start(NodeBus bus) {
+        bus.receiveLate((node, bytes) -> dispatch(node, bytes, true));
+        bus.receive((node, bytes) -> dispatch(node, bytes, false));
+    }
+
+    /**
+     * Passes a frame to its handler.
+     *
+     * @param senderLost whether the sending node has been declared lost. Its replication records and delivery receipts
+     *     are still processed, but its stanzas are dropped because they will be sent again. If that node is still
+     *     running, it reroutes them; otherwise its clients resend them.
+     */
+    private void dispatch(NodeId node, ByteBuf bytes, boolean senderLost) {
+        if (FrameType.isReplication(bytes)) {
+            replication.accept(node, bytes.skipBytes(1));
+            return;
+        }
+        if (FrameType.of(bytes) == FrameType.FEDERATION) {
+            dependencies.delivery().remoteDomains().receive(node, bytes, senderLost);
+            return;
+        }
+        Frame frame;
+        try {
+            frame = FrameCodec.decode(bytes);
+        } catch (IllegalArgumentException malformed) {
+            meters.dropped(StanzaDropReason.FRAME);
+            return;
+        }
+        if (frame instanceof Frame.Receipts receipts) {
+            components.onReceipts(receipts);
+        } else if (frame instanceof Frame.ConnectionClosed closed) {
+            components.onRemoteConnectionClosed(closed.connection());
+        } else if (frame instanceof Frame.ComponentDisconnected disconnected) {
+            components.onRemoteDisconnect(disconnected.domain());
+        } else if (senderLost) {
+            meters.dropped(StanzaDropReason.FRAME);
+        } else if (frame instanceof Frame.RoutedStanza routed) {
+            receiveStanza(node, routed, null);
+        } else if (frame instanceof Frame.Tracked tracked) {
+            receiveStanza(node, tracked.routed(), components.receipt(tracked));
+        } else if (frame instanceof Frame.FlowControl flow) {
+            backpressure.flow(node, flow);
+        } else if (frame instanceof Frame.PresenceSeen seen) {
+            presenceTracker.seen(seen);
+        }
+    }
+
+    private void receiveStanza(
+            NodeId node, Frame.RoutedStanza routed, OtherNodeStanzaSource.@Nullable Receipt receipt) {
+        Stanza stanza = routed.stanza();
+        StanzaSource source =
+                new OtherNodeStanzaSource(link, node, sourceOf(stanza), routed.session(), priorityOf(routed), receipt);
+        Envelope envelope = new Envelope(stanza, source, routed.hops() + 1, routed.session(), routed.number());
+        if (routed.recipient() == RecipientSelectionMode.ADDRESS) {
+            router.accept(envelope);
+        } else {
+            delivery.deliverFromNode(routed.endpoint(), routed.recipient(), envelope);
+        }
+    }
+
+    private Priority priorityOf(Frame.RoutedStanza routed) {
+        Priority sender =
+                routed.sender() == null ? dependencies.priorities().ofUnknownSender(routed.stanza()) : routed.sender();
+        return sender == null ? Priority.RESERVED : sender;
+    }
+
+    /**
+     * Returns the address of the connection to pause if the stanza's recipient is slow. For a session this is its full
+     * JID. For a component it is the domain, because all of a component's addresses share its connection.
+     */
+    private Jid sourceOf(Stanza stanza) {
+        Jid from = stanza.from();
+        if (from == null) {
+            throw new IllegalArgumentException("a stanza on the bus must have a sender");
+        }
+        return dependencies.domains().test(from.domain()) ? from : Jid.of(from.domain());
+    }
+}

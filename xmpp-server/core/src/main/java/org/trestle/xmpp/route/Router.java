@@ -1,0 +1,437 @@
+package org.trestle.xmpp.route;
+
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ForwardedSource;
+import org.trestle.xmpp.endpoint.OriginatorSource;
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
+import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.route.MessageArchiver.Takeover;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.Frame;
+import org.trestle.xmpp.route.bus.FrameType;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
+import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.bus.RouteOutcome;
+import org.trestle.xmpp.route.bus.RoutingFrameSender;
+import org.trestle.xmpp.route.bus.StanzaDropReason;
+import org.trestle.xmpp.route.component.ComponentDelivery;
+import org.trestle.xmpp.route.component.ComponentRouter;
+import org.trestle.xmpp.route.delivery.CommittedMessageDispatcher;
+import org.trestle.xmpp.route.delivery.FailoverBuffer;
+import org.trestle.xmpp.route.delivery.FailoverRouter;
+import org.trestle.xmpp.route.delivery.PresenceTracker;
+import org.trestle.xmpp.route.delivery.RemoteBackpressure;
+import org.trestle.xmpp.route.delivery.ReturnedStanzaHandler;
+import org.trestle.xmpp.route.delivery.RouterDependencies;
+import org.trestle.xmpp.route.delivery.StanzaBouncer;
+import org.trestle.xmpp.route.delivery.StanzaDispatcher;
+import org.trestle.xmpp.route.delivery.UndeliveredStanzaPolicy;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.FailoverRouting;
+
+/**
+ * Routes stanzas (RFC 6120 10, RFC 6121 8) by their address and this node's view of the directory. It runs on any event
+ * loop, takes no locks, and does not parse payloads.
+ */
+public final class Router implements StanzaRouter {
+    private final RouterDependencies dependencies;
+    private final ClusterSessionDirectory directory;
+
+    private final DomainClassifier domainClassifier;
+    private final LocalStanzaHandler services;
+    private final RouteMeters meters;
+    private final StanzaBouncer bounces;
+    private final NodeBus bus;
+    private final RoutingFrameSender link;
+    private final PresenceTracker presenceTracker;
+    private final StanzaDispatcher delivery;
+    private final BareJidRouting bareJidRouting;
+    private final ComponentRouter components;
+    private final RouteHooks hooks;
+    private final OriginatorRestrictions restrictions;
+    private final CarbonRouting carbons;
+
+    private final ReturnedStanzaHandler returnedStanzas;
+    private final FailoverRouter failover;
+    private final CommittedMessageDispatcher logDispatcher;
+    private final DeliveryPaths paths;
+    private final ListenerRegistration subscription;
+    private final ListenerRegistration bufferSubscription;
+
+    /**
+     * Creates the router. It receives nothing from other nodes until {@link #receiveFrames} is called.
+     *
+     * @param isComponent whether a component may connect as a domain; stanzas for such a domain are not treated as
+     *     remote even while the component is disconnected
+     * @param services handles the stanzas that the server answers itself
+     * @param hooks the routing hooks of the features
+     */
+    public Router(
+            RouterDependencies dependencies,
+            Predicate<String> isComponent,
+            LocalStanzaHandler services,
+            RouteHooks hooks) {
+        this.dependencies = dependencies;
+        directory = dependencies.cluster().directory();
+        LocalDomains domains = dependencies.domains();
+        this.hooks = hooks;
+        this.services = services;
+        domainClassifier = new DomainClassifier(domains, directory, isComponent, services.domains()::serves);
+        restrictions =
+                new OriginatorRestrictions(domainClassifier, dependencies.priorities(), dependencies.delivery(), hooks);
+        meters = new RouteMeters(dependencies.registry());
+        bounces = new StanzaBouncer(reply -> dispatch(new Envelope(reply, null, 0), null), meters);
+        link = new RoutingFrameSender(dependencies.cluster().bus(), domains, meters);
+        presenceTracker = new PresenceTracker(dependencies, link, meters, domain -> !isLocalDomain(domain));
+
+        FailoverBuffer failoverBuffer = new FailoverBuffer(
+                directory,
+                dependencies.cluster().bus(),
+                dependencies.memory(),
+                dependencies.endpoints()::isExpected,
+                this::realAddressesOf,
+                new FailoverBuffer.Listener() {
+                    @Override
+                    public void deliver(Binding to, RecipientSelectionMode recipient, Envelope envelope) {
+                        if (!delivery.deliverTo(to, recipient, envelope)) {
+                            ended(to.session(), recipient, envelope);
+                        }
+                    }
+
+                    @Override
+                    public void ended(String session, RecipientSelectionMode recipient, Envelope envelope) {
+                        delivery.endpointEnded(session, recipient, envelope);
+                    }
+                });
+        delivery = new StanzaDispatcher(
+                dependencies, failoverBuffer, link, presenceTracker, bounces, meters, this::dispatch);
+        carbons = new CarbonRouting(directory, hooks, delivery);
+        bareJidRouting = new BareJidRouting(directory, delivery, carbons, hooks, services, bounces, meters);
+        presenceTracker.setUnavailableSender((endpoint, unavailable) -> {
+            if (hooks.applyFilters(unavailable, null) == null) {
+                delivery.deliverLocally(endpoint, RecipientSelectionMode.EACH, new Envelope(unavailable, null, 0));
+            }
+        });
+        UndeliveredStanzaPolicy undelivered = new UndeliveredStanzaPolicy(directory, bounces, meters);
+        components = new ComponentRouter(dependencies, link, delivery, bounces, meters, this::handleUnknownOutcome);
+        returnedStanzas = new ReturnedStanzaHandler(
+                directory, domains, delivery, undelivered, bounces, meters, this::dispatch, components::isOwn);
+        failover = new FailoverRouter(
+                failoverBuffer, presenceTracker, link, undelivered, this::dispatch, meters, hooks::lastRoomMessageOf);
+        logDispatcher = new CommittedMessageDispatcher(
+                dependencies, link, bounces, failover, meters, hooks.beforeLogDelivery());
+        hooks.logRouter(new CommittedMessageRouter(directory, hooks, logDispatcher));
+        paths = new ClusterDeliveryPaths(
+                dependencies.cluster(),
+                dependencies.delivery(),
+                domainClassifier,
+                this::realAddressesOf,
+                failoverBuffer,
+                services,
+                hooks);
+        subscription = directory.listen(presenceTracker);
+        bufferSubscription = directory.listen(failoverBuffer);
+        bus = dependencies.cluster().bus();
+        bus.onReturned(this::handleReturned);
+    }
+
+    /** Returns the addresses for which an address stands, such as the occupants of a room. */
+    private List<Jid> realAddressesOf(Jid address) {
+        return domainClassifier.of(address.domain()) == DomainKind.SERVICE
+                ? services.domains().realAddressesOf(address)
+                : List.of(address);
+    }
+
+    private void handleReturned(NodeBus.ReturnedFrame returned) {
+        if (FrameType.of(returned.frame()) == FrameType.FEDERATION) {
+            dependencies.delivery().remoteDomains().returned(returned.frame());
+        } else {
+            returnedStanzas.returned(returned);
+        }
+    }
+
+    /** Returns whether this server hosts the canonical domain, for accounts, a component or a service. */
+    public boolean isLocalDomain(String domain) {
+        return domainClassifier.of(domain) != DomainKind.ANOTHER_SERVER;
+    }
+
+    /** Returns whether the canonical domain is that of a service which users of other servers may reach. */
+    public boolean isFederatedService(String domain) {
+        return domainClassifier.of(domain) == DomainKind.SERVICE
+                && services.domains().federates(domain);
+    }
+
+    /** Starts receiving frames from other nodes. {@code replication} gets the records of each replication frame. */
+    public void receiveFrames(BiConsumer<NodeId, ByteBuf> replication) {
+        new FrameDispatcher(
+                        dependencies,
+                        link,
+                        envelope -> dispatch(envelope, null),
+                        delivery,
+                        components,
+                        presenceTracker,
+                        new RemoteBackpressure(dependencies),
+                        replication,
+                        meters)
+                .start(bus);
+    }
+
+    /** Forgets what the router knows about a removed endpoint. Runs on that endpoint's event loop. */
+    public void onEndpointRemoved(Endpoint endpoint) {
+        presenceTracker.onEndpointRemoved(endpoint);
+    }
+
+    public ComponentDelivery componentDelivery() {
+        return components;
+    }
+
+    @Override
+    public DeliveryPaths paths() {
+        return paths;
+    }
+
+    public FailoverRouting failover() {
+        return failover;
+    }
+
+    @Override
+    public void route(Stanza stanza, @Nullable StanzaSource source) {
+        RouteHooks.Refusal refusal = hooks.applyFilters(stanza, source);
+        if (refusal != null) {
+            refused(Envelope.of(stanza, source), refusal);
+        } else if (stanza instanceof Message message) {
+            routeMessage(message, source);
+        } else {
+            dispatch(Envelope.of(stanza, source), null);
+        }
+    }
+
+    @Override
+    public @Nullable StanzaError routeOnBehalfOf(Jid originator, Stanza stanza, @Nullable StanzaSource source) {
+        RouteHooks.Refusal refusal = restrictions.check(originator, stanza);
+        if (refusal == null) {
+            // The originator pays for the link to another server that the stanza may open.
+            boolean opensLink = (source == null || source instanceof ForwardedSource)
+                    && !isLocalDomain(Envelope.recipient(stanza).domain());
+            if (opensLink) {
+                route(stanza, new OriginatorSource(dependencies.priorities().principal(originator)));
+            } else if (source instanceof ForwardedSource forwarded) {
+                forward(new Envelope(stanza, null, 0, forwarded.sequenceId(), forwarded.sequenceNumber()));
+            } else {
+                route(stanza, source);
+            }
+            return null;
+        }
+        meters.dropped(StanzaDropReason.SCREENED);
+        return refusal.error();
+    }
+
+    private void forward(Envelope envelope) {
+        RouteHooks.Refusal refusal = hooks.applyFilters(envelope.stanza(), null);
+        if (refusal == null) {
+            dispatch(envelope, null);
+        } else {
+            refused(envelope, refusal);
+        }
+    }
+
+    @Override
+    public boolean routeWhenServing(Message message) {
+        return link.keepUntilServing(new Frame.RoutedStanza(RecipientSelectionMode.ADDRESS, 0, null, "", 0, message));
+    }
+
+    /** Handles a stanza that a component may or may not have received. */
+    private void handleUnknownOutcome(Envelope envelope) {
+        returnedStanzas.handleUnknownComponentOutcome(envelope.stanza());
+    }
+
+    private void refused(Envelope envelope, RouteHooks.Refusal refusal) {
+        StanzaError error = refusal.error();
+        if (error == null) {
+            meters.dropped(StanzaDropReason.SCREENED);
+        } else {
+            bounces.bounce(envelope.asSent(), error);
+        }
+    }
+
+    /** Routes a message. The server's own messages, which have no source, get no stanza ID here and no sent carbons. */
+    private void routeMessage(Message message, @Nullable StanzaSource source) {
+        Jid to = Envelope.recipient(message);
+        DomainKind kind = domainClassifier.of(to.domain());
+        Message stamped = message;
+        BareJid account = source == null || kind != DomainKind.ACCOUNTS ? null : account(to);
+        if (account != null) {
+            stamped = hooks.sanitized(message, account);
+        }
+        MessageArchiver archiver = hooks.archiver();
+        Takeover takeover = archiver != null && source instanceof Endpoint sender
+                ? archiver.archive(stamped, sender, kind)
+                : Takeover.NONE;
+        if (takeover == Takeover.ALL) {
+            return;
+        }
+        if (account != null && directory.bindings(account.toString()).size() > 1) {
+            stamped = hooks.stamped(stamped, account);
+        }
+        Envelope envelope = Envelope.of(stamped, source);
+        dispatch(kind, to, envelope, null);
+        if (takeover == Takeover.NONE && source instanceof ClientSession session) {
+            carbons.sent(session.address(), message, envelope);
+        }
+    }
+
+    private static @Nullable BareJid account(Jid to) {
+        if (to instanceof FullJid full) {
+            return full.bareJid();
+        }
+        return to instanceof BareJid bare ? bare : null;
+    }
+
+    /**
+     * Routes a stanza according to its recipient's address.
+     *
+     * @param excludedEndpoint an endpoint that was found to be closed, although the directory may still list it
+     */
+    private void dispatch(Envelope envelope, @Nullable String excludedEndpoint) {
+        Jid to = envelope.recipient();
+        dispatch(domainClassifier.of(to.domain()), to, envelope, excludedEndpoint);
+    }
+
+    private void dispatch(DomainKind kind, Jid to, Envelope envelope, @Nullable String excludedEndpoint) {
+        switch (kind) {
+            case ACCOUNTS -> routeToLocalDomain(to, envelope, excludedEndpoint);
+            case COMPONENT -> components.route(to.domain(), envelope, excludedEndpoint);
+            case SERVICE -> {
+                meters.count(RouteOutcome.SERVED);
+                services.domains().handle(envelope.stanza(), to, envelope.source());
+            }
+            case ANOTHER_SERVER -> {
+                StanzaError refusal =
+                        dependencies.delivery().remoteDomains().send(envelope.stanza(), envelope.source(), envelope);
+                if (refusal != null) {
+                    bounces.bounce(envelope.asSent(), refusal);
+                }
+            }
+        }
+    }
+
+    private void routeToLocalDomain(Jid to, Envelope envelope, @Nullable String excludedEndpoint) {
+        if (to instanceof FullJid full) {
+            routeToFullJid(full, envelope, excludedEndpoint);
+        } else if (to instanceof BareJid account) {
+            routeToAccount(account, envelope, excludedEndpoint);
+        } else {
+            routeToServer((DomainJid) to, envelope);
+        }
+    }
+
+    /** Routes a stanza addressed to a full JID (RFC 6121 8.5.3). */
+    private void routeToFullJid(FullJid to, Envelope envelope, @Nullable String excludedEndpoint) {
+        if (envelope.stanza() instanceof Presence presence && StanzaBouncer.isSubscription(presence.type())) {
+            routeToAccount(to.bareJid(), envelope, excludedEndpoint);
+            return;
+        }
+        Binding binding = directory.binding(to.bareJid().toString(), to.resource());
+        if (binding == null || binding.session().equals(excludedEndpoint)) {
+            routeToUnboundResource(to, envelope, excludedEndpoint);
+        } else if (!delivery.deliverTo(binding, RecipientSelectionMode.ADDRESS, envelope)) {
+            if (delivery.isLocal(binding.node())) {
+                routeToUnboundResource(to, envelope, binding.session());
+            } else {
+                bounces.bounce(envelope.stanza(), StanzaBouncer.NODE_UNREACHABLE);
+            }
+        } else if (envelope.stanza() instanceof Message message) {
+            String receiver = binding.session();
+            carbons.received(
+                    to.bareJid(), message, envelope, other -> other.session().equals(receiver));
+        }
+    }
+
+    /**
+     * Handles a stanza for a resource that is not bound (RFC 6121 8.5.3.2). A chat message goes to the account,
+     * presence is dropped, and anything else is bounced.
+     */
+    private void routeToUnboundResource(FullJid to, Envelope envelope, @Nullable String excludedEndpoint) {
+        Stanza stanza = envelope.stanza();
+        if (stanza instanceof Message message && message.type() == Message.Type.CHAT) {
+            bareJidRouting.message(to.bareJid(), message, envelope, excludedEndpoint);
+        } else if (stanza instanceof Presence) {
+            meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
+        } else {
+            bounces.bounce(stanza, StanzaBouncer.SERVICE_UNAVAILABLE);
+        }
+    }
+
+    /** Routes a stanza addressed to a bare JID (RFC 6121 8.5.2). */
+    private void routeToAccount(BareJid to, Envelope envelope, @Nullable String excludedEndpoint) {
+        Stanza stanza = envelope.stanza();
+        if (stanza instanceof Message message) {
+            bareJidRouting.message(to, message, envelope, excludedEndpoint);
+        } else if (stanza instanceof Presence presence) {
+            bareJidRouting.presence(to, presence, envelope);
+        } else {
+            meters.count(RouteOutcome.SERVED);
+            services.account((Iq) stanza, to, envelope.source());
+        }
+    }
+
+    /** Handles a stanza addressed to the server itself (RFC 6121 8.3 and 8.4). */
+    private void routeToServer(DomainJid to, Envelope envelope) {
+        Stanza stanza = envelope.stanza();
+        if (stanza instanceof Iq iq && (to.resource() == null || !iq.isRequest())) {
+            meters.count(RouteOutcome.SERVED);
+            services.server(iq, envelope.source());
+        } else if (stanza instanceof Presence) {
+            meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
+        } else {
+            bounces.bounce(stanza, StanzaBouncer.SERVICE_UNAVAILABLE);
+        }
+    }
+
+    /**
+     * Returns whether a local session or component has received available presence from the address {@code from}.
+     * {@code audience} is the key that identifies the receiving session or component. Used by tests and the console.
+     */
+    public boolean hasPresenceOf(String audience, Jid from) {
+        return presenceTracker.hasPresenceOf(audience, from);
+    }
+
+    /** Performs the router's periodic work. Called about once a second. */
+    public void tick() {
+        presenceTracker.verifySenders();
+        components.tick();
+    }
+
+    /**
+     * Unsubscribes from the session directory, and stops handling the undelivered frames that the node bus returns.
+     * From then on, the bus keeps such frames until an XMPP server is started on this node again.
+     */
+    public void close() {
+        bus.onReturned(null);
+        subscription.close();
+        components.close();
+        bufferSubscription.close();
+        logDispatcher.close();
+    }
+}

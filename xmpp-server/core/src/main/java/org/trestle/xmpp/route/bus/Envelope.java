@@ -1,0 +1,100 @@
+package org.trestle.xmpp.route.bus;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.RoutingCharge;
+import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.LogPosition;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.session.ClientSession;
+
+/**
+ * A stanza with its routing metadata, while this node routes it.
+ *
+ * @param source the sender to pause if the recipient is slow; null for the server's own stanzas
+ * @param hops how often it was received from another node or rerouted
+ * @param session the sender's session ID, or empty if it has none
+ * @param sequenceNumber the sender's sequence number, or 0 if duplicates are not filtered
+ */
+public record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, String session, int sequenceNumber)
+        implements StanzaOrigin {
+    /** A stanza with more hops than this is not forwarded again. */
+    public static final int MAX_HOPS = 3;
+
+    public Envelope(Stanza stanza, @Nullable StanzaSource source, int hops) {
+        this(stanza, source, hops, PresenceSenderIdentity.session(source), 0);
+    }
+
+    /** Wraps a stanza that has just been received from its sender. */
+    public static Envelope of(Stanza stanza, @Nullable StanzaSource source) {
+        if (stanza instanceof Presence || !(source instanceof Endpoint endpoint) || endpoint.sequenceNumber() == 0) {
+            return new Envelope(stanza, source, 0);
+        }
+        return new Envelope(stanza, source, 0, endpoint.sequenceId(), endpoint.sequenceNumber());
+    }
+
+    /**
+     * Returns the priority with which the stanza is queued, which is that of its sender. A stanza without a source gets
+     * the highest priority, {@link Priority#RESERVED}. Such a stanza either comes from the server itself, or was
+     * already accepted earlier and is being rerouted.
+     */
+    public Priority priority() {
+        return source == null ? Priority.RESERVED : source.priority();
+    }
+
+    @Override
+    public String sequenceId() {
+        return sequenceNumber == 0 ? "" : session;
+    }
+
+    @Override
+    public LogPosition logPosition() {
+        return LogPosition.NONE;
+    }
+
+    /** Returns the {@code to} address, which every routed stanza has. */
+    public Jid recipient() {
+        return recipient(stanza);
+    }
+
+    public static Jid recipient(Stanza stanza) {
+        Jid to = stanza.to();
+        if (to == null) {
+            throw new IllegalArgumentException("a routed stanza must have a recipient");
+        }
+        return to;
+    }
+
+    /** Returns this stanza with its hop count incremented. */
+    public Envelope nextHop() {
+        return new Envelope(stanza, source, hops + 1, session, sequenceNumber);
+    }
+
+    /** Returns an envelope for {@code other} with the same routing metadata as this one. */
+    public Envelope with(Stanza other) {
+        return new Envelope(other, source, hops, session, sequenceNumber);
+    }
+
+    /**
+     * Returns the stanza with {@code from} set to the full JID of the sending session, if there is one. Some stanzas,
+     * such as subscription requests, are routed with the bare JID as their sender, but an error reply must reach the
+     * session that sent them. A stanza that a service has forwarded under another address is unchanged. Its error must
+     * return through that service, because it would otherwise show the recipient's real address to the session.
+     */
+    public Stanza asSent() {
+        return source instanceof ClientSession session
+                        && session.address().bareJid().equals(stanza.from())
+                ? stanza.withFrom(session.address())
+                : stanza;
+    }
+
+    /** Charges this stanza to the routing budget, for a queue of this size and limit. Returns null if it does not fit. */
+    public @Nullable RoutingCharge tryCharge(SessionMemoryBudgets memory, long queuedBytes, long maxQueuedBytes) {
+        return memory.tryAcquireRouting(stanza, source, priority(), queuedBytes, maxQueuedBytes);
+    }
+}

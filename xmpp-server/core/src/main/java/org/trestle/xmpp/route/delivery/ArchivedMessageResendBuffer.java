@@ -1,0 +1,227 @@
+package org.trestle.xmpp.route.delivery;
+
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.time.Timers;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.xmpp.session.FailoverRouting;
+
+/**
+ * Retains the archived messages that this node has submitted to the Raft log for sessions on other nodes, until those
+ * nodes confirm that they have applied the log entries. A node that has applied an entry while serving is responsible
+ * for its message, even if the session has ended. If the node is lost or fenced before it confirms, the messages of its
+ * ended sessions are routed again, to another session or to offline storage. {@link ReturnedStanzaHandler} does the same
+ * for messages that are sent directly. Thread-safe.
+ */
+final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Listener, AutoCloseable {
+    private static final String SUBJECT = "applied-range";
+    private static final Duration CONFIRMATION_INTERVAL = Duration.ofMillis(50);
+
+    /** Messages beyond this limit are not retained. Their recipients still find them in the archive. */
+    private static final long MAX_BYTES = 16 << 20;
+
+    private record Retained(Message message, long index, Instant at) {}
+
+    private static final class SessionMessages {
+        final Queue<Retained> messages = new ArrayDeque<>(4);
+
+        /** The session's node, or null after that node has failed. */
+        @Nullable
+        NodeId node;
+
+        /** Whether the session has been removed from the session directory. */
+        boolean hasEnded;
+    }
+
+    private final Cluster cluster;
+    private final Timers timers;
+    private final FailoverRouting failover;
+    private final ListenerRegistration subscription;
+    private final Object lock = new Object();
+    private final Map<String, SessionMessages> bySession = new HashMap<>();
+
+    /** The nodes that are being polled for their applied log index. */
+    private final Set<NodeId> polled = new HashSet<>();
+
+    private long bytes;
+
+    /** The applied log index at the moment when this node's previous epoch ended, or 0. */
+    private volatile long ownEpochEndIndex;
+
+    ArchivedMessageResendBuffer(Cluster cluster, Timers timers, FailoverRouting failover) {
+        this.cluster = cluster;
+        this.timers = timers;
+        this.failover = failover;
+        this.subscription = cluster.directory().listen(this);
+        cluster.rpc().register(SUBJECT, request -> confirmedRange());
+    }
+
+    /**
+     * Returns the log entries whose messages this node has handled: those after the end of its previous epoch, up to its
+     * applied index. It may have applied earlier entries while it was fenced, without delivering their messages.
+     */
+    private CompletionStage<byte[]> confirmedRange() {
+        return cluster.hasValidLease()
+                ? CompletableFuture.completedFuture(ByteBuffer.allocate(2 * Long.BYTES)
+                        .putLong(ownEpochEndIndex)
+                        .putLong(cluster.directory().appliedIndex())
+                        .array())
+                : CompletableFuture.failedFuture(new ClusterUnavailableException("this node has no valid lease"));
+    }
+
+    void add(Binding to, Message message, long index) {
+        synchronized (lock) {
+            if (bytes + message.footprint() > MAX_BYTES) {
+                return;
+            }
+            bytes += message.footprint();
+            SessionMessages session = bySession.computeIfAbsent(to.session(), first -> new SessionMessages());
+            session.node = to.waiting() ? null : to.node();
+            session.messages.add(new Retained(message, index, timers.now()));
+            if (!to.waiting() && polled.add(to.node())) {
+                pollLater(to.node());
+            }
+        }
+    }
+
+    /** Polls a node until it has confirmed all messages for its sessions. */
+    private void pollLater(NodeId node) {
+        timers.after(
+                CONFIRMATION_INTERVAL,
+                () -> requestConfirmation(node).thenRun(() -> {
+                    synchronized (lock) {
+                        if (bySession.values().stream().anyMatch(session -> node.equals(session.node))) {
+                            pollLater(node);
+                        } else {
+                            polled.remove(node);
+                        }
+                    }
+                }));
+    }
+
+    /** Discards the messages that a node confirms. The stage completes normally even if the node does not answer. */
+    private CompletionStage<?> requestConfirmation(NodeId node) {
+        return cluster.rpc()
+                .call(node, SUBJECT, new byte[0])
+                .thenAccept(reply -> {
+                    ByteBuffer range = ByteBuffer.wrap(reply);
+                    confirm(node, range.getLong(), range.getLong());
+                })
+                .exceptionally(unreachable -> null);
+    }
+
+    private void confirm(NodeId node, long epochEndIndex, long appliedIndex) {
+        synchronized (lock) {
+            for (SessionMessages session : bySession.values()) {
+                while (node.equals(session.node)
+                        && !session.messages.isEmpty()
+                        && session.messages.element().index > epochEndIndex
+                        && session.messages.element().index <= appliedIndex) {
+                    bytes -= session.messages.remove().message.footprint();
+                }
+            }
+            bySession.values().removeIf(session -> session.messages.isEmpty());
+        }
+    }
+
+    @Override
+    public void suspended(Binding before, Binding after) {
+        synchronized (lock) {
+            SessionMessages session = bySession.get(before.session());
+            if (session != null) {
+                session.node = null;
+            }
+        }
+    }
+
+    /**
+     * Discards the retained messages of a session that has moved to another node. The state that moves with the session
+     * already includes them.
+     */
+    @Override
+    public void moved(Binding before, Binding after) {
+        remove(before.session());
+    }
+
+    @Override
+    public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
+        if (binding.waiting() || cause == ClusterSessionDirectory.Cause.NODE_LOST) {
+            reroute(binding.session());
+            return;
+        }
+        // The session's node may be unreachable or fenced although it has not been declared lost yet, so the messages
+        // stay here until it confirms them.
+        synchronized (lock) {
+            SessionMessages session = bySession.get(binding.session());
+            if (session == null) {
+                return;
+            }
+            session.hasEnded = true;
+        }
+        // Ask at once: a node that is shutting down ends its sessions, and stops answering soon afterwards.
+        cluster.bus().loop().execute(() -> requestConfirmation(binding.node()));
+    }
+
+    @Override
+    public void nodeLost(NodeId node) {
+        if (node.equals(cluster.self())) {
+            ownEpochEndIndex = cluster.directory().appliedIndex();
+        }
+        List<String> ended = new ArrayList<>();
+        synchronized (lock) {
+            bySession.forEach((id, session) -> {
+                if (session.hasEnded && node.equals(session.node)) {
+                    ended.add(id);
+                }
+            });
+        }
+        ended.forEach(this::reroute);
+    }
+
+    private void reroute(String sessionId) {
+        SessionMessages session = remove(sessionId);
+        if (session != null) {
+            cluster.bus()
+                    .loop()
+                    .execute(() -> session.messages.forEach(each ->
+                            failover.rerouteUnacknowledged(each.message, false, each.at, each.index, sessionId)));
+        }
+    }
+
+    private @Nullable SessionMessages remove(String sessionId) {
+        synchronized (lock) {
+            SessionMessages session = bySession.remove(sessionId);
+            if (session != null) {
+                session.messages.forEach(each -> bytes -= each.message.footprint());
+            }
+            return session;
+        }
+    }
+
+    @Override
+    public void close() {
+        subscription.close();
+        synchronized (lock) {
+            bySession.clear();
+            bytes = 0;
+        }
+    }
+}

@@ -1,0 +1,238 @@
+package org.trestle.xmpp.route.delivery;
+
+import io.netty.util.concurrent.EventExecutor;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.xmpp.endpoint.RoutingCharge;
+import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
+
+/**
+ * Buffers stanzas for a session whose node was lost and whose client has not resumed yet. Each event loop buffers its
+ * own stanzas and later releases them in their original order. If the client does not resume soon, the standby node
+ * adopts the session and receives the buffered stanzas.
+ */
+public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
+    /** The buffer limit of one event loop. */
+    private static final long MAX_LOOP_BYTES = 16 << 20;
+
+    /** The buffer limit of one event loop for one session. */
+    private static final long MAX_SESSION_BYTES = 8 << 20;
+
+    /** Receives the stanzas that are released from the buffer. */
+    public interface Listener {
+        void deliver(Binding to, RecipientSelectionMode recipient, Envelope envelope);
+
+        void ended(String session, RecipientSelectionMode recipient, Envelope envelope);
+    }
+
+    private record BufferedStanza(RecipientSelectionMode recipient, Envelope envelope, RoutingCharge charge) {}
+
+    /** The stanzas for one session. */
+    private static final class SessionQueue {
+        final Queue<BufferedStanza> all = new ArrayDeque<>();
+        final Set<Jid> messageSenders = new HashSet<>();
+        final CompletableFuture<Void> released = new CompletableFuture<>();
+        final String account;
+        long bytes;
+
+        SessionQueue(String account) {
+            this.account = account;
+        }
+    }
+
+    /** The stanzas that one event loop has buffered, by session. Only that event loop modifies them. */
+    private static final class LoopBuffer {
+        final Map<String, SessionQueue> bySession = new ConcurrentHashMap<>();
+        /** The queues that hold a message of each sender. */
+        final Map<Jid, Set<SessionQueue>> bySender = new HashMap<>();
+
+        long bytes;
+    }
+
+    private final ClusterSessionDirectory directory;
+    private final NodeBus bus;
+    private final SessionMemoryBudgets memory;
+    private final Predicate<String> isIncoming;
+    private final Function<Jid, List<Jid>> sendersOf;
+    private final Listener listener;
+    private final Map<EventExecutor, LoopBuffer> buffersByLoop = new ConcurrentHashMap<>();
+
+    /**
+     * @param isIncoming whether a session is migrating to this node
+     * @param sendersOf returns the real addresses behind the {@code from} of a message, which may be an occupant JID
+     */
+    public FailoverBuffer(
+            ClusterSessionDirectory directory,
+            NodeBus bus,
+            SessionMemoryBudgets memory,
+            Predicate<String> isIncoming,
+            Function<Jid, List<Jid>> sendersOf,
+            Listener listener) {
+        this.memory = memory;
+        this.directory = directory;
+        this.bus = bus;
+        this.isIncoming = isIncoming;
+        this.sendersOf = sendersOf;
+        this.listener = listener;
+    }
+
+    /**
+     * Buffers a stanza for a session that is failing over. Returns false if the buffer is full or the session is not
+     * failing over. If it is not, any stanzas that were buffered for it earlier are delivered first, to preserve the
+     * order.
+     *
+     * @param mayBeArriving whether the stanza was routed to this node although the session is not registered here. The
+     *     stanza is then buffered if the session is migrating to this node.
+     */
+    boolean buffer(Binding to, RecipientSelectionMode recipient, Envelope envelope, boolean mayBeArriving) {
+        if (bus.hasPendingReturns()) {
+            bus.returnFramesNow(); // Reroute the older stanzas that the node bus could not deliver first.
+        }
+        boolean mustWait = to.waiting() || (mayBeArriving && isIncoming.test(to.session()));
+        if (!mustWait && buffersByLoop.isEmpty()) {
+            return false;
+        }
+        EventExecutor loop = bus.loop();
+        if (!loop.inEventLoop()) {
+            if (mustWait) {
+                loop.execute(() -> redeliver(to, recipient, envelope));
+            }
+            return mustWait;
+        }
+        LoopBuffer buffered = buffersByLoop.get(loop);
+        if (!mustWait) {
+            if (buffered != null) {
+                release(loop, to);
+            }
+            return false;
+        }
+        if (buffered == null || !buffered.bySession.containsKey(to.session())) {
+            bus.returnFramesNow(); // Buffer the older stanzas that the node bus could not deliver first.
+        }
+        LoopBuffer loopBuffer = buffersByLoop.getOrDefault(loop, new LoopBuffer());
+        SessionQueue queue = loopBuffer.bySession.getOrDefault(to.session(), new SessionQueue(to.account()));
+        int size = envelope.stanza().footprint();
+        long maxLoopBytes = envelope.priority().shareOf(MAX_LOOP_BYTES);
+        RoutingCharge charge = loopBuffer.bytes + size > maxLoopBytes
+                ? null
+                : envelope.tryCharge(memory, queue.bytes, MAX_SESSION_BYTES);
+        if (charge == null) {
+            return false;
+        }
+        loopBuffer.bytes += size;
+        queue.bytes += size;
+        queue.all.add(new BufferedStanza(recipient, envelope, charge));
+        Jid from = envelope.stanza().from();
+        if (envelope.stanza() instanceof Message && from != null) {
+            for (Jid sender : sendersOf.apply(from)) {
+                queue.messageSenders.add(sender);
+                loopBuffer
+                        .bySender
+                        .computeIfAbsent(sender, first -> new LinkedHashSet<>())
+                        .add(queue);
+            }
+        }
+        loopBuffer.bySession.put(to.session(), queue);
+        buffersByLoop.put(loop, loopBuffer);
+        if (!isStillWaiting(to)) {
+            loop.execute(() -> release(loop, to));
+        }
+        return true;
+    }
+
+    /**
+     * Returns whether the session is still failing over, according to the current directory. A new queue needs this
+     * check: if the session moved just before the queue was created, no later event would deliver the queued stanzas.
+     */
+    private boolean isStillWaiting(Binding read) {
+        Binding now = directory.binding(read.account(), read.resource());
+        return now != null
+                && now.session().equals(read.session())
+                && (now.waiting() || (now.node().equals(read.node()) && isIncoming.test(read.session())));
+    }
+
+    /** Releases the stanzas for a session. Must be called on {@code loop}. */
+    private void release(EventExecutor loop, Binding of) {
+        LoopBuffer loopBuffer = buffersByLoop.get(loop);
+        SessionQueue buffered = loopBuffer == null ? null : loopBuffer.bySession.remove(of.session());
+        if (loopBuffer == null || buffered == null) {
+            return;
+        }
+        if (loopBuffer.bySession.isEmpty()) {
+            buffersByLoop.remove(loop); // Deliveries take a fast path while this map is empty.
+        }
+        loopBuffer.bytes -= buffered.bytes;
+        buffered.all.forEach(each -> each.charge.release());
+        for (Jid sender : buffered.messageSenders) {
+            loopBuffer.bySender.computeIfPresent(
+                    sender, (key, queues) -> queues.remove(buffered) && queues.isEmpty() ? null : queues);
+        }
+        for (BufferedStanza each : buffered.all) {
+            redeliver(of, each.recipient, each.envelope);
+        }
+        buffered.released.complete(null);
+    }
+
+    /**
+     * Returns a stage that completes when a buffered message of this sender for a matching account has been released, or
+     * null if there is no such message. Must be called on the sender's event loop.
+     */
+    public @Nullable CompletionStage<?> awaitRelease(EventExecutor loop, Jid sender, Predicate<String> account) {
+        LoopBuffer loopBuffer = buffersByLoop.isEmpty() ? null : buffersByLoop.get(loop);
+        if (loopBuffer != null) {
+            for (SessionQueue queue : loopBuffer.bySender.getOrDefault(sender, Set.of())) {
+                if (account.test(queue.account)) {
+                    return queue.released;
+                }
+            }
+        }
+        return null;
+    }
+
+    private void redeliver(Binding of, RecipientSelectionMode recipient, Envelope envelope) {
+        Binding now = directory.binding(of.account(), of.resource());
+        if (now != null && now.session().equals(of.session())) {
+            listener.deliver(now, recipient, envelope);
+        } else {
+            listener.ended(of.session(), recipient, envelope);
+        }
+    }
+
+    /** Releases the stanzas that any event loop has buffered for a session. Thread-safe. */
+    void releaseAll(Binding of) {
+        buffersByLoop.forEach((loop, loopBuffer) -> {
+            if (loopBuffer.bySession.containsKey(of.session())) {
+                loop.execute(() -> release(loop, of));
+            }
+        });
+    }
+
+    @Override
+    public void moved(Binding before, Binding after) {
+        releaseAll(after);
+    }
+
+    @Override
+    public void unbound(Binding binding, ClusterSessionDirectory.@Nullable Cause cause) {
+        releaseAll(binding);
+    }
+}

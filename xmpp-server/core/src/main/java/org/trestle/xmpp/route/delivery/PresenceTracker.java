@@ -1,0 +1,370 @@
+package org.trestle.xmpp.route.delivery;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
+import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.Frame;
+import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
+import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.bus.RoutingFrameSender;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.PresenceSender;
+
+/**
+ * Sends unavailable presence on behalf of an ended session or component to every local endpoint that received its
+ * available presence (RFC 6121 4.5.4). This is triggered by the sender's removal from the replicated directory, because
+ * the sender's own node may have failed.
+ *
+ * <p>A component can have connections on several nodes. All of these nodes track the presence delivered to it, so that
+ * whichever connection is active when the sender ends gets the unavailable presence.
+ */
+public final class PresenceTracker implements ClusterSessionDirectory.Listener {
+    private final Supplier<NodeId> self;
+    private final ClusterSessionDirectory directory;
+    private final Tables tables;
+    private final LocalDomains domains;
+    private final Endpoints endpoints;
+    private final JidPriorityClassifier priorities;
+    private final RoutingFrameSender link;
+    private final RouteMeters meters;
+    private final DeliveredPresenceIndex ledger;
+    private final Predicate<String> isRemote;
+    private final Set<PresenceSenderIdentity> unverified = ConcurrentHashMap.newKeySet();
+    private BiConsumer<Endpoint, Presence> unavailableSender = (endpoint, presence) -> {};
+
+    /** @param isRemote whether a domain belongs to another server, which sends its users' unavailable presence itself */
+    public PresenceTracker(
+            RouterDependencies dependencies, RoutingFrameSender link, RouteMeters meters, Predicate<String> isRemote) {
+        this.isRemote = isRemote;
+        this.self = dependencies.cluster()::self;
+        this.directory = dependencies.cluster().directory();
+        this.tables = dependencies.cluster().tables();
+        this.domains = dependencies.domains();
+        this.endpoints = dependencies.endpoints();
+        this.priorities = dependencies.priorities();
+        this.link = link;
+        this.meters = meters;
+        this.ledger = new DeliveredPresenceIndex(
+                dependencies.limits().maxTrackedPresences(),
+                new ResourceBudget(
+                        LimitedResource.PRESENCE_TRACKING,
+                        dependencies.limits().memory().presence(),
+                        dependencies.registry()));
+    }
+
+    public void setUnavailableSender(BiConsumer<Endpoint, Presence> unavailableSender) {
+        this.unavailableSender = unavailableSender;
+    }
+
+    /**
+     * Returns whether an available presence must be refused because it cannot be tracked. That requires three
+     * conditions: the sender is anonymous, its presence is already tracked for several recipients, and the
+     * {@link DeliveredPresenceIndex} has no room for another entry.
+     */
+    boolean refuses(Presence presence, Envelope envelope, Endpoint endpoint) {
+        Jid from = presence.from();
+        Jid to = presence.to();
+        if (envelope.priority() != Priority.ANONYMOUS
+                || from == null
+                || to == null
+                || from.equals(endpoint.address())) {
+            return false;
+        }
+        PresenceSenderIdentity sender = PresenceSenderIdentity.of(from, envelope.source());
+        return !ledger.hasFewEntries(sender)
+                && !ledger.admits(sender, watcher(endpoint, to), Priority.ANONYMOUS, payerOf(presence, envelope));
+    }
+
+    private Supplier<Principal> payerOf(Presence presence, Envelope envelope) {
+        StanzaSource source = envelope.source();
+        return () -> priorities.payerOf(presence, envelope.priority(), source == null ? null : source.principal());
+    }
+
+    /** Returns whether the endpoint has received available presence from the sender of this presence. */
+    boolean isTracked(Presence presence, @Nullable StanzaSource source, Endpoint endpoint) {
+        Jid from = presence.from();
+        Jid to = presence.to();
+        return from != null
+                && to != null
+                && ledger.contains(PresenceSenderIdentity.of(from, source), watcher(endpoint, to));
+    }
+
+    /** Records that an endpoint has received available presence. Runs on the endpoint's event loop. */
+    void onAvailable(Presence presence, Envelope envelope, Endpoint endpoint) {
+        Jid from = presence.from();
+        Jid to = presence.to();
+        if (from != null
+                && to != null
+                && !from.equals(endpoint.address())
+                && !isFromRemoteUser(from, envelope.priority())) {
+            PresenceSenderIdentity sender = PresenceSenderIdentity.of(from, envelope.source());
+            if (!track(sender, watcher(endpoint, to), envelope.priority(), payerOf(presence, envelope))) {
+                return;
+            }
+            if (endpoint instanceof ClientSession session) {
+                session.management().replication().presenceReceived(true, from, sender.session());
+            }
+            shareWithOtherConnections(endpoint, true, sender, to);
+        }
+    }
+
+    /**
+     * Returns whether the sender is a user of another server. Both its domain and its priority are checked, because the
+     * domain of a component that has just been removed also looks remote. Unlike components, remote users have the
+     * anonymous priority.
+     */
+    private boolean isFromRemoteUser(Jid from, Priority sender) {
+        return sender == Priority.ANONYMOUS && isRemote.test(from.domain());
+    }
+
+    /**
+     * Stops tracking a sender whose unavailable presence is about to be delivered. Returns false if that presence is a
+     * duplicate and must be dropped: the sender has left the directory, and the server has already sent unavailable
+     * presence on its behalf. Runs on the endpoint's event loop.
+     */
+    boolean onUnavailable(Presence presence, @Nullable StanzaSource source, Endpoint endpoint) {
+        Jid from = presence.from();
+        Jid to = presence.to();
+        if (from == null || to == null || (source != null && isFromRemoteUser(from, source.priority()))) {
+            return true;
+        }
+        PresenceSenderIdentity sender = PresenceSenderIdentity.of(from, source);
+        if (endpoint instanceof ClientSession session) {
+            session.management().replication().presenceReceived(false, from, sender.session());
+        }
+        if (ledger.remove(sender, watcher(endpoint, to))) {
+            shareWithOtherConnections(endpoint, false, sender, to);
+            return true;
+        }
+        return exists(sender) || ledger.isFull(endpoint.audience());
+    }
+
+    private static DeliveredPresenceIndex.Watcher watcher(Endpoint endpoint, Jid to) {
+        return new DeliveredPresenceIndex.Watcher(
+                endpoint.audience(), isComponent(endpoint.audience()) ? to : endpoint.address());
+    }
+
+    /**
+     * Records that a recipient has received a sender's presence. Returns false if the {@link DeliveredPresenceIndex} is
+     * full.
+     */
+    private boolean track(
+            PresenceSenderIdentity from,
+            DeliveredPresenceIndex.Watcher watcher,
+            Priority sender,
+            Supplier<Principal> payer) {
+        if (!ledger.add(from, watcher, sender, payer)) {
+            meters.untracked();
+            return false;
+        }
+        if (!exists(from)) {
+            // The sender is not in the directory. Either it has already ended, or this node is behind in the log; a
+            // check after catching up with the log decides which.
+            unverified.add(from);
+            verifySenders();
+        }
+        return true;
+    }
+
+    /** Tracks presence that another node has already delivered, and that therefore cannot be refused to its sender. */
+    private void trackDelivered(PresenceSenderIdentity from, DeliveredPresenceIndex.Watcher watcher) {
+        track(from, watcher, Priority.ACCOUNT, () -> priorities.principal(from.jid()));
+    }
+
+    Set<PresenceSender> presenceSenders(ClientSession session) {
+        Set<PresenceSender> all = new HashSet<>();
+        ledger.forEach(
+                session.audience(),
+                (from, to) -> all.add(new PresenceSender(from.jid().toString(), from.session())));
+        return all;
+    }
+
+    /** Restores the tracking for a migrated session, and notifies it of the senders that have ended in the meantime. */
+    void restorePresenceSenders(ClientSession session, Set<PresenceSender> known) {
+        for (PresenceSender each : known) {
+            trackDelivered(
+                    new PresenceSenderIdentity(Jid.of(each.jid()), each.session()),
+                    new DeliveredPresenceIndex.Watcher(session.audience(), session.address()));
+        }
+    }
+
+    /**
+     * Sends unavailable presence for senders that had already ended when their available presence arrived. A sender
+     * that was missing from the directory at that time counts as ended only if it is still missing once this node has
+     * caught up with the Raft log. Without a quorum, the check is postponed.
+     */
+    public void verifySenders() {
+        if (unverified.isEmpty()) {
+            return;
+        }
+        Set<PresenceSenderIdentity> now = Set.copyOf(unverified);
+        tables.barrier().thenRun(() -> {
+            for (PresenceSenderIdentity from : now) {
+                if (unverified.remove(from) && !exists(from)) {
+                    onSenderEnded(from);
+                }
+            }
+        });
+    }
+
+    private boolean exists(PresenceSenderIdentity from) {
+        if (!domains.test(from.jid().domain())) {
+            return directory.active(from.jid().domain()) != null;
+        }
+        if (!(from.jid() instanceof FullJid full)) {
+            return true;
+        }
+        Binding now = directory.binding(full.bareJid().toString(), full.resource());
+        return now != null && (from.session().isEmpty() || now.session().equals(from.session()));
+    }
+
+    private void shareWithOtherConnections(Endpoint endpoint, boolean available, PresenceSenderIdentity from, Jid to) {
+        if (isComponent(endpoint.audience())) {
+            for (ComponentConnectionEntry attachment : directory.attachments(to.domain())) {
+                if (!attachment.node().equals(self.get())) {
+                    link.seen(attachment.node(), new Frame.PresenceSeen(available, from, to));
+                }
+            }
+        }
+    }
+
+    /**
+     * Records presence that another node has delivered to a component, because that component also has a connection on
+     * this node. This node's directory may not list that connection yet, so the presence is recorded without checking
+     * for it. An unneeded entry is removed when its sender ends.
+     */
+    public void seen(Frame.PresenceSeen seen) {
+        DeliveredPresenceIndex.Watcher watcher =
+                new DeliveredPresenceIndex.Watcher(audience(seen.to().domain()), seen.to());
+        if (!seen.available()) {
+            ledger.remove(seen.from(), watcher);
+        } else {
+            trackDelivered(seen.from(), watcher);
+        }
+    }
+
+    private static String audience(String domain) {
+        return Endpoint.COMPONENT_AUDIENCE + domain;
+    }
+
+    private static boolean isComponent(String audience) {
+        return audience.startsWith(Endpoint.COMPONENT_AUDIENCE);
+    }
+
+    private boolean isAttachedHere(String domain) {
+        for (ComponentConnectionEntry attachment : directory.attachments(domain)) {
+            if (attachment.node().equals(self.get())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Updates the tracking because a local endpoint has closed. Called on that endpoint's event loop. */
+    public void onEndpointRemoved(Endpoint endpoint) {
+        if (!isComponent(endpoint.audience())) {
+            ledger.removeAudience(endpoint.audience());
+        }
+    }
+
+    @Override
+    public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
+        Jid from = Jid.parse(binding.account() + '/' + binding.resource());
+        if (from != null) {
+            onSenderEnded(new PresenceSenderIdentity(from, binding.session()));
+            onSenderEnded(new PresenceSenderIdentity(from, ""));
+        }
+    }
+
+    /**
+     * Handles a new connection of a component on another node. If the component also has a connection here, this node
+     * sends that node the list of senders whose presence the component has received. That node needs the list if the
+     * new connection becomes the active one.
+     */
+    @Override
+    public void attached(ComponentConnectionEntry attachment) {
+        String audience = audience(attachment.domain());
+        if (attachment.node().equals(self.get())) {
+            return;
+        }
+        for (ComponentConnectionEntry other : directory.attachments(attachment.domain())) {
+            Endpoint here = other.node().equals(self.get()) ? endpoints.get(other.connection()) : null;
+            if (here != null) {
+                here.onLoop(() -> ledger.forEach(
+                        audience, (from, to) -> link.seen(attachment.node(), new Frame.PresenceSeen(true, from, to))));
+                return;
+            }
+        }
+    }
+
+    @Override
+    public void detached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
+        if (!isAttachedHere(attachment.domain())) {
+            ledger.removeAudience(audience(attachment.domain()));
+        }
+        if (directory.active(attachment.domain()) == null) {
+            for (PresenceSenderIdentity from : new ArrayList<>(ledger.senders())) {
+                if (from.jid().domain().equals(attachment.domain())) {
+                    onSenderEnded(from);
+                }
+            }
+        }
+    }
+
+    private void onSenderEnded(PresenceSenderIdentity from) {
+        for (DeliveredPresenceIndex.Watcher watcher : ledger.removeSender(from)) {
+            Endpoint endpoint = endpoint(watcher.audience());
+            if (endpoint != null && !hasPresenceOfSuccessor(from.jid(), watcher)) {
+                meters.announced();
+                unavailableSender.accept(endpoint, Presence.of(Presence.Type.UNAVAILABLE, from.jid(), watcher.to()));
+            }
+        }
+    }
+
+    /**
+     * Returns whether the recipient has already received presence from a newer session with the sender's full JID. If
+     * this node lags behind in the Raft log, that presence can arrive before this node learns that the older session
+     * has ended.
+     */
+    private boolean hasPresenceOfSuccessor(Jid from, DeliveredPresenceIndex.Watcher watcher) {
+        Binding now =
+                from instanceof FullJid full ? directory.binding(full.bareJid().toString(), full.resource()) : null;
+        return now != null && ledger.contains(new PresenceSenderIdentity(from, now.session()), watcher);
+    }
+
+    /** Returns the endpoint to notify: the session, or the component's active connection if it is on this node. */
+    private @Nullable Endpoint endpoint(String audience) {
+        if (!isComponent(audience)) {
+            return endpoints.get(audience);
+        }
+        ComponentConnectionEntry active = directory.active(audience.substring(Endpoint.COMPONENT_AUDIENCE.length()));
+        return active != null && active.node().equals(self.get()) ? endpoints.get(active.connection()) : null;
+    }
+
+    public boolean hasPresenceOf(String audience, Jid from) {
+        return ledger.hasPresenceOf(audience, from);
+    }
+}

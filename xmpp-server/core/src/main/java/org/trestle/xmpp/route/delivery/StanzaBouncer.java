@@ -1,0 +1,80 @@
+package org.trestle.xmpp.route.delivery;
+
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.bus.StanzaDropReason;
+
+/** Returns undeliverable stanzas to their senders as errors, where an error is allowed (RFC 6120 8.3.1, RFC 6121 8). */
+public final class StanzaBouncer {
+    public static final StanzaError SERVICE_UNAVAILABLE = StanzaError.of(Condition.SERVICE_UNAVAILABLE);
+    public static final StanzaError NODE_UNREACHABLE = StanzaError.of(
+            Condition.RECIPIENT_UNAVAILABLE, "the node of the recipient cannot be reached at the moment; try again");
+    static final StanzaError NODE_LOST = StanzaError.of(
+            Condition.RECIPIENT_UNAVAILABLE,
+            "the recipient's node failed; this stanza may or may not have been delivered");
+    public static final StanzaError COMPONENT_DISCONNECTED =
+            StanzaError.of(Condition.RECIPIENT_UNAVAILABLE, "this component is not connected to any node");
+    public static final StanzaError QUEUE_FULL =
+            StanzaError.of(Condition.RESOURCE_CONSTRAINT, "too much is queued for the recipient; try again later");
+    static final StanzaError RECIPIENT_MOVED = StanzaError.of(
+            Condition.RECIPIENT_UNAVAILABLE, "the recipient moved while this stanza was in flight; try again");
+
+    static final StanzaError OVERTAKEN = StanzaError.of(
+            Condition.RECIPIENT_UNAVAILABLE,
+            "the recipient moved while this stanza was in flight and has already received later "
+                    + "ones; send it again");
+
+    private final Consumer<Stanza> router;
+    private final RouteMeters meters;
+
+    public StanzaBouncer(Consumer<Stanza> router, RouteMeters meters) {
+        this.router = router;
+        this.meters = meters;
+    }
+
+    /** Answers with {@code error}, or drops and counts a stanza that must not be answered. */
+    public void bounce(Stanza stanza, StanzaError error) {
+        Stanza reply = mayBounce(stanza) ? error.error(stanza) : null;
+        if (reply == null || reply.to() == null) {
+            meters.dropped(dropReason(stanza));
+        } else {
+            meters.bounced(error.condition());
+            router.accept(reply);
+        }
+    }
+
+    public void bounce(Stanza stanza, Condition condition, @Nullable String text) {
+        bounce(stanza, text == null ? StanzaError.of(condition) : StanzaError.of(condition, text));
+    }
+
+    /**
+     * Returns whether the stanza may be answered with an error. Among presence stanzas, only available presence and the
+     * subscription types (RFC 6121 3) are bounced. No sender waits for an error to unavailable presence.
+     */
+    private static boolean mayBounce(Stanza stanza) {
+        return !(stanza instanceof Presence presence)
+                || presence.type() == Presence.Type.AVAILABLE
+                || isSubscription(presence.type());
+    }
+
+    /** Returns whether the type is one of the subscription types of RFC 6121 3. */
+    public static boolean isSubscription(Presence.Type type) {
+        return switch (type) {
+            case SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED -> true;
+            case AVAILABLE, UNAVAILABLE, ERROR, PROBE -> false;
+        };
+    }
+
+    private static StanzaDropReason dropReason(Stanza stanza) {
+        if (stanza.isError()) {
+            return StanzaDropReason.ERROR_TO_NOBODY;
+        }
+        return stanza instanceof Iq ? StanzaDropReason.RESULT_TO_NOBODY : StanzaDropReason.PRESENCE_TO_NOBODY;
+    }
+}

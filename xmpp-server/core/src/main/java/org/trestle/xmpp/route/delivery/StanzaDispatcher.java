@@ -1,0 +1,334 @@
+package org.trestle.xmpp.route.delivery;
+
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.OutboundQueueLimiter;
+import org.trestle.xmpp.endpoint.RoutingCharge;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
+import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
+import org.trestle.xmpp.route.bus.RecipientSelectionMode;
+import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.bus.RouteOutcome;
+import org.trestle.xmpp.route.bus.RoutingFrameSender;
+import org.trestle.xmpp.route.bus.StanzaDropReason;
+import org.trestle.xmpp.session.ClientSession;
+
+/** The last step of routing: passes a stanza to a local endpoint on its event loop, or to another node. */
+public final class StanzaDispatcher {
+
+    /** Routes a stanza again by its address, excluding an endpoint that was found to be gone. */
+    public interface Rerouter {
+        void reroute(Envelope envelope, String endpoint);
+    }
+
+    private final Supplier<NodeId> self;
+    private final ClusterSessionDirectory directory;
+    private final Endpoints endpoints;
+    private final LogDeliveryQueue fromLog;
+    private final FailoverBuffer failoverBuffer;
+    private final RoutingFrameSender link;
+    private final PresenceTracker presenceTracker;
+    private final StanzaBouncer bounces;
+    private final RouteMeters meters;
+    private final JidPriorityClassifier priorities;
+    private final Rerouter reroute;
+
+    public StanzaDispatcher(
+            RouterDependencies dependencies,
+            FailoverBuffer failoverBuffer,
+            RoutingFrameSender link,
+            PresenceTracker presenceTracker,
+            StanzaBouncer bounces,
+            RouteMeters meters,
+            Rerouter reroute) {
+        this.self = dependencies.cluster()::self;
+        this.directory = dependencies.cluster().directory();
+        this.endpoints = dependencies.endpoints();
+        this.fromLog = dependencies.delivery().fromLog();
+        this.failoverBuffer = failoverBuffer;
+        this.link = link;
+        this.presenceTracker = presenceTracker;
+        this.bounces = bounces;
+        this.meters = meters;
+        this.priorities = dependencies.priorities();
+        this.reroute = reroute;
+    }
+
+    public boolean isLocal(NodeId node) {
+        return node.equals(self.get());
+    }
+
+    /**
+     * Delivers to a session on any node, or buffers the stanza while the session fails over. Returns false if the
+     * stanza was not handled.
+     */
+    public boolean deliverTo(Binding session, RecipientSelectionMode recipient, Envelope envelope) {
+        boolean isLocal = isLocal(session.node());
+        Endpoint here = isLocal ? endpoints.get(session.session()) : null;
+        // The session may be moving to this node. Another node can apply that move's log entry before this node does,
+        // and then sends the session's stanzas here. Buffer them in that case. Forwarding them to the previous node
+        // would pass them back and forth until they exceed the hop limit and are bounced.
+        boolean mayBeArriving = isLocal ? here == null : envelope.source() instanceof OtherNodeStanzaSource;
+        if (failoverBuffer.buffer(session, recipient, envelope, mayBeArriving)) {
+            return true;
+        }
+        if (isLocal && here == null) {
+            here = endpoints.get(session.session()); // The session may have been registered since the first lookup.
+        }
+        return isLocal
+                ? here != null && deliverLocally(here, recipient, envelope)
+                : deliverTo(session.node(), session.session(), recipient, envelope);
+    }
+
+    /**
+     * Delivers to an endpoint on the given node. Returns false, without handling the stanza, if the endpoint is missing
+     * or unreachable.
+     */
+    public boolean deliverTo(NodeId node, String endpoint, RecipientSelectionMode recipient, Envelope envelope) {
+        if (isLocal(node)) {
+            Endpoint here = endpoints.get(endpoint);
+            return here != null && deliverLocally(here, recipient, envelope);
+        }
+        return envelope.hops() <= Envelope.MAX_HOPS
+                && link.send(node, recipient, recipient == RecipientSelectionMode.ADDRESS ? null : endpoint, envelope);
+    }
+
+    /** Delivers a stanza that another node has addressed to a specific endpoint. */
+    public void deliverFromNode(@Nullable String endpoint, RecipientSelectionMode recipient, Envelope envelope) {
+        Endpoint here = endpoint == null ? null : endpoints.get(endpoint);
+        // A session that has moved or is failing over stays registered until its state has been captured. Stanzas that
+        // are routed by their address are already forwarded or buffered then, and this one must not overtake them.
+        boolean hasMoved = here instanceof ClientSession session && isServedElsewhere(session);
+        if (here == null || hasMoved || !deliverLocally(here, recipient, envelope)) {
+            handleMiss(endpoint == null ? "" : endpoint, here, recipient, envelope);
+        }
+    }
+
+    private boolean isServedElsewhere(ClientSession session) {
+        FullJid jid = session.address();
+        Binding now = directory.binding(jid.bareJid().toString(), jid.resource());
+        return now != null
+                && (now.waiting() || !isLocal(now.node()))
+                && now.session().equals(session.id());
+    }
+
+    /** Delivers to a local endpoint on its event loop. Returns false if that loop has shut down. */
+    public boolean deliverLocally(Endpoint endpoint, RecipientSelectionMode recipient, Envelope envelope) {
+        boolean onLoop = endpoint.loop().inEventLoop();
+        // A stanza from the log that is still queued for the endpoint may be an earlier one from the same sender.
+        RecipientDeliverySequencer order = endpoint.congestion().queued();
+        long position = order.position();
+        if (onLoop && order.isDue(position)) {
+            deliver(endpoint, recipient, envelope);
+            return true;
+        }
+        if (order.isBehindLog(position)) {
+            fromLog.requestClose();
+        }
+        Stanza stanza = envelope.stanza();
+        Priority sender = senderOf(envelope);
+        boolean refusable = sender != null && OutboundQueueLimiter.isRefusable(stanza, sender);
+        RoutingCharge charge = endpoint.congestion()
+                .reserve(stanza, envelope.source(), sender != null && refusable ? sender : Priority.RESERVED);
+        if (charge == null) {
+            if (refusable) {
+                refuse(endpoint, envelope);
+            } else {
+                overrun(endpoint, envelope);
+            }
+            return true;
+        }
+        Endpoint paused = envelope.source() instanceof Endpoint local
+                        && endpoint.congestion().isBacklogged()
+                ? local
+                : null;
+        Object holder = paused == null ? envelope : new Object();
+        if (paused != null) {
+            paused.pauseReading(holder);
+        }
+        Runnable delivery = () -> {
+            endpoint.congestion().unreserve(charge);
+            if (paused != null) {
+                paused.resumeReading(holder);
+            }
+            deliver(endpoint, recipient, envelope);
+        };
+        if (onLoop) {
+            order.deliver(position, delivery);
+            return true;
+        }
+        try {
+            endpoint.loop().execute(() -> order.deliver(position, delivery));
+            return true;
+        } catch (RejectedExecutionException stopped) {
+            endpoint.congestion().unreserve(charge);
+            return false;
+        }
+    }
+
+    /** Returns the priority of the sender, or null for the server's own stanzas. */
+    private @Nullable Priority senderOf(Envelope envelope) {
+        return envelope.source() == null ? priorities.ofUnknownSender(envelope.stanza()) : envelope.priority();
+    }
+
+    private void deliver(Endpoint endpoint, RecipientSelectionMode recipient, Envelope envelope) {
+        Stanza stanza = envelope.stanza();
+        if (endpoint instanceof ClientSession session && session.isOvertaken(stanza, envelope.hops())) {
+            overtaken(recipient, stanza);
+            return;
+        }
+        deliverInOrder(endpoint, recipient, envelope);
+    }
+
+    /** Drops or bounces a stanza that a later one of the same sender has overtaken. */
+    private void overtaken(RecipientSelectionMode recipient, Stanza stanza) {
+        if (stanza instanceof Presence || recipient == RecipientSelectionMode.EACH) {
+            meters.dropped(StanzaDropReason.OVERTAKEN);
+        } else {
+            bounces.bounce(stanza, StanzaBouncer.OVERTAKEN);
+        }
+    }
+
+    private void deliverInOrder(Endpoint endpoint, RecipientSelectionMode recipient, Envelope envelope) {
+        Stanza stanza = envelope.stanza();
+        Presence presence = stanza instanceof Presence given ? given : null;
+        if (envelope.sequenceNumber() != 0 && !endpoint.isNew(envelope.session(), envelope.sequenceNumber())) {
+            meters.dropped(StanzaDropReason.TWICE);
+            skipped(endpoint, envelope);
+            return;
+        }
+        if (presence != null
+                && presence.type() == Presence.Type.AVAILABLE
+                && presenceTracker.refuses(presence, envelope, endpoint)) {
+            refuse(endpoint, envelope);
+            return;
+        }
+        boolean wasAvailable = presence != null
+                && presence.type() == Presence.Type.UNAVAILABLE
+                && presenceTracker.isTracked(presence, envelope.source(), endpoint);
+        if (presence != null
+                && presence.type() == Presence.Type.UNAVAILABLE
+                && !presenceTracker.onUnavailable(presence, envelope.source(), endpoint)
+                && envelope.hops() > 0) {
+            meters.dropped(StanzaDropReason.GOODBYE_TWICE);
+            skipped(endpoint, envelope);
+            return;
+        }
+        Endpoint.Delivery delivery = presence != null && presence.type() == Presence.Type.PROBE
+                ? endpoint.handleProbe(presence, envelope.source())
+                : endpoint.deliver(
+                        stanza,
+                        envelope.source(),
+                        recipient == RecipientSelectionMode.EACH,
+                        senderOf(envelope),
+                        envelope);
+        if (delivery == Endpoint.Delivery.REFUSED && wasAvailable) {
+            // The unavailable presence did not fit into the recipient's queue. Deliver it without its payload, so that
+            // the recipient does not keep showing the sender as available.
+            delivery = endpoint.deliver(
+                    Presence.of(Presence.Type.UNAVAILABLE, stanza.from(), stanza.to()),
+                    envelope.source(),
+                    true,
+                    null,
+                    envelope);
+        }
+        switch (delivery) {
+            case ACCEPTED -> {
+                meters.count(RouteOutcome.DELIVERED);
+                if (presence != null && presence.type() == Presence.Type.AVAILABLE) {
+                    presenceTracker.onAvailable(presence, envelope, endpoint);
+                }
+            }
+            case REFUSED -> refuse(endpoint, envelope);
+            case FULL -> overrun(endpoint, envelope);
+            case CLOSED -> handleMiss(endpoint.id(), endpoint, recipient, envelope);
+        }
+    }
+
+    /**
+     * Bounces a stanza for which the recipient's queue has no room, unless it must not be answered with an error. The
+     * recipient's stream stays open.
+     */
+    private void refuse(Endpoint endpoint, Envelope envelope) {
+        skipped(endpoint, envelope);
+        bounces.bounce(envelope.stanza(), StanzaBouncer.QUEUE_FULL);
+    }
+
+    /**
+     * Drops the stanza and closes the recipient's stream. Called when the recipient's queue is full, and the stanza is
+     * of a kind that cannot be bounced instead; see {@link OutboundQueueLimiter#isRefusable}.
+     */
+    private void overrun(Endpoint endpoint, Envelope envelope) {
+        skipped(endpoint, envelope);
+        meters.dropped(StanzaDropReason.TO_SLOW);
+        endpoint.closeForOverrun();
+    }
+
+    private static void skipped(Endpoint endpoint, Envelope envelope) {
+        StanzaSource source = envelope.source();
+        if (source != null && OtherNodeStanzaSource.isTrackedBySender(envelope)) {
+            endpoint.onLoop(() -> endpoint.recordSkipped(source));
+        }
+    }
+
+    /**
+     * Handles a stanza whose target session or connection is missing or closed. The stanza follows a session that has
+     * moved; otherwise it is rerouted, bounced or dropped.
+     *
+     * @param tried the local endpoint with that ID, if there was one
+     */
+    private void handleMiss(
+            String endpoint, @Nullable Endpoint tried, RecipientSelectionMode recipient, Envelope envelope) {
+        if (OtherNodeStanzaSource.isTrackedBySender(envelope)) {
+            return;
+        }
+        Binding moved = envelope.hops() > Envelope.MAX_HOPS ? null : movedSession(endpoint, tried, envelope.stanza());
+        if (moved == null || !deliverTo(moved, recipient, envelope.nextHop())) {
+            endpointEnded(endpoint, recipient, envelope);
+        }
+    }
+
+    /**
+     * Looks up a session to which a stanza could not be delivered locally. Returns its directory entry if another
+     * attempt can succeed, because the session has moved to another node, is failing over, or has just arrived here.
+     * Otherwise returns null.
+     */
+    private @Nullable Binding movedSession(String endpoint, @Nullable Endpoint tried, Stanza stanza) {
+        Jid to = stanza.to();
+        if (to != null && !endpoint.isEmpty()) {
+            for (Binding binding : directory.bindings(to.bare().toString())) {
+                if (binding.session().equals(endpoint)) {
+                    boolean isTried = tried != null && endpoints.get(endpoint) == tried;
+                    return binding.waiting() || !isLocal(binding.node()) || !isTried ? binding : null;
+                }
+            }
+        }
+        return null;
+    }
+
+    /** Drops, bounces or reroutes a stanza whose endpoint has ended. */
+    public void endpointEnded(String endpoint, RecipientSelectionMode recipient, Envelope envelope) {
+        if (recipient == RecipientSelectionMode.EACH) {
+            meters.dropped(StanzaDropReason.COPY);
+        } else if (envelope.hops() > Envelope.MAX_HOPS) {
+            bounces.bounce(envelope.stanza(), StanzaBouncer.RECIPIENT_MOVED);
+        } else {
+            reroute.reroute(envelope.nextHop(), endpoint);
+        }
+    }
+}

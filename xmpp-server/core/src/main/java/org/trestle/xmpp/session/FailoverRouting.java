@@ -1,0 +1,47 @@
+package org.trestle.xmpp.session;
+
+import java.time.Instant;
+import java.util.Set;
+import org.trestle.cluster.api.Binding;
+import org.trestle.protocol.stanza.Stanza;
+
+/** The routing operations for sessions that end, fail over or move between nodes. The route package implements it. */
+public interface FailoverRouting {
+    /**
+     * Holds a stanza until this node is serving again, and then routes it to the given session. The session may already
+     * have received the stanza, and recognizes a duplicate by {@code sender} and {@code number}.
+     */
+    void routeWhenServing(String session, Stanza stanza, String sender, int number);
+
+    /**
+     * Routes the stanzas that were buffered for a migrating session. Called when the session has been registered on
+     * this node, and when its migration has failed.
+     */
+    void releaseBuffered(Binding session);
+
+    /**
+     * Returns the sequence number of the session's last room message in the log, or 0 if none is known. Runs on the
+     * thread that applies the log.
+     */
+    int lastCommitted(String session);
+
+    /** Returns the senders whose available presence the session has received. */
+    Set<PresenceSender> presenceSenders(ClientSession session);
+
+    /**
+     * Restores the record of which senders' available presence a migrated session has received. The session gets
+     * unavailable presence for those senders that have gone offline in the meantime.
+     */
+    void restorePresenceSenders(ClientSession session, Set<PresenceSender> known);
+
+    /**
+     * Reroutes a stanza that an ended session did not acknowledge, as if the session had ended before the stanza was
+     * sent.
+     *
+     * @param copy whether other recipients also got the stanza
+     * @param at when it was sent to the session
+     * @param position the directory's log index at that time; sessions bound later cannot have received it
+     * @param session the ID of the ended session
+     */
+    void rerouteUnacknowledged(Stanza stanza, boolean copy, Instant at, long position, String session);
+}

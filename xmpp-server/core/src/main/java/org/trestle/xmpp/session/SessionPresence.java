@@ -1,0 +1,345 @@
+package org.trestle.xmpp.session;
+
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
+
+/**
+ * The presence of one session (RFC 6121 4): its last broadcast, the attributes published in the directory, and the
+ * recipients of its directed presence. Confined to the session's event loop.
+ */
+public final class SessionPresence {
+    private static final long MAX_DIRECTED_BYTES = 512 * 1024;
+
+    /**
+     * The fixed heap overhead of tracking one recipient of directed presence, in bytes. A further amount per character
+     * of the address is added, because a JID object stores its text in three forms.
+     */
+    private static final int ADDRESS_BYTES = 200;
+
+    private static final int BYTES_PER_ADDRESS_CHAR = 3;
+
+    private static final StanzaError NO_MEMORY = StanzaError.of(
+            StanzaError.Condition.RESOURCE_CONSTRAINT,
+            "the server has no memory to keep this presence; send a smaller one, or try again later");
+
+    private final ClientSession session;
+    private final Sessions sessions;
+    private final Set<Jid> directed = new LinkedHashSet<>(0);
+    private @Nullable Presence last;
+    private byte[] published = SessionAvailabilityCodec.connected();
+    private boolean carbons;
+
+    SessionPresence(ClientSession session, Sessions sessions) {
+        this.session = session;
+        this.sessions = sessions;
+    }
+
+    /** Handles a presence stanza from the client. */
+    void handle(Presence sent) {
+        FullJid jid = session.address();
+        Jid to = sent.to();
+        switch (sent.type()) {
+            case AVAILABLE, UNAVAILABLE -> {
+                Presence outgoing = sent.type() == Presence.Type.AVAILABLE
+                        ? session.sessionContext().rules().extension().outgoing(session, sent)
+                        : sent;
+                if (to == null) {
+                    broadcast(outgoing.withFrom(jid));
+                } else {
+                    sendDirected(outgoing, to);
+                }
+            }
+            // RFC 6121 3.1.2: a subscription is between accounts, not resources.
+            case SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED -> {
+                if (to != null) {
+                    session.sessionContext()
+                            .rules()
+                            .subscription(session, sent.withTo(to.bare()).withFrom(jid.bareJid()));
+                }
+            }
+            case PROBE, ERROR -> {
+                if (to != null) {
+                    session.route(sent);
+                }
+            }
+        }
+    }
+
+    /** Handles directed presence (RFC 6121 4.6). */
+    private void sendDirected(Presence sent, Jid to) {
+        if (sent.type() == Presence.Type.UNAVAILABLE) {
+            directed.remove(to);
+            session.replicateState();
+        } else if (!directed.contains(to)) {
+            if (directed.size() >= session.context().limits().maxDirected()
+                    || directedBytes() + footprint(to) > MAX_DIRECTED_BYTES) {
+                bounce(
+                        sent,
+                        StanzaError.of(
+                                StanzaError.Condition.RESOURCE_CONSTRAINT,
+                                "this session has reached its limit of directed presence (" + directed.size()
+                                        + " addresses)"));
+                return;
+            }
+            if (!admitsGrowth(footprint(to))) {
+                bounce(sent, NO_MEMORY);
+                return;
+            }
+            directed.add(to);
+            session.replicateState();
+        }
+        session.route(sent);
+    }
+
+    /**
+     * Handles broadcast presence (RFC 6121 4.2, 4.4, 4.5). The directory is updated first, so that any contact who
+     * learns that this resource is available can route stanzas to it.
+     */
+    private void broadcast(Presence sent) {
+        Integer priority = priority(sent);
+        if (priority == null && sent.type() == Presence.Type.AVAILABLE) {
+            bounce(
+                    sent,
+                    StanzaError.of(StanzaError.Condition.BAD_REQUEST, "a priority is a whole number from -128 to 127"));
+            return;
+        }
+        if (sent.type() == Presence.Type.AVAILABLE
+                && !admitsGrowth(sent.footprint() - (last == null ? 0 : last.footprint()))) {
+            bounce(sent, NO_MEMORY);
+            return;
+        }
+        byte[] attributes = SessionAvailabilityCodec.withCarbons(
+                priority == null || sent.type() == Presence.Type.UNAVAILABLE
+                        ? SessionAvailabilityCodec.connected()
+                        : SessionAvailabilityCodec.withInterests(
+                                SessionAvailabilityCodec.available(priority), interests()),
+                carbons);
+        if (Arrays.equals(attributes, published)) {
+            applyBroadcast(sent);
+            return;
+        }
+        published = attributes;
+        session.deferAckUntil(publish(sent, attributes)
+                .whenComplete((done, failed) -> session.onLoop(() -> {
+                    if (failed == null) {
+                        applyBroadcast(sent);
+                    } else if (!session.willResend()) {
+                        published = SessionAvailabilityCodec.connected();
+                        bounce(sent.withTo(null), StanzaError.of(StanzaError.Condition.INTERNAL_SERVER_ERROR));
+                    }
+                })));
+    }
+
+    private CompletionStage<Void> publish(Presence sent, byte[] attributes) {
+        CompletionStage<Void> written = sessions.publish(session, attributes);
+        session.pending(sent, written);
+        return written;
+    }
+
+    /** Estimates the heap that the last broadcast presence and the recipients of directed presence occupy, in bytes. */
+    long footprint() {
+        return (last == null ? 0 : last.footprint()) + directedBytes();
+    }
+
+    private long directedBytes() {
+        long bytes = 0;
+        for (Jid address : directed) {
+            bytes += footprint(address);
+        }
+        return bytes;
+    }
+
+    private static int footprint(Jid address) {
+        return ADDRESS_BYTES + BYTES_PER_ADDRESS_CHAR * address.toString().length();
+    }
+
+    private boolean admitsGrowth(long bytes) {
+        long now = footprint();
+        return session.admission().admitsState(now, now + bytes);
+    }
+
+    private void applyBroadcast(Presence sent) {
+        if (session.isClosed() || session.willResend()) {
+            return;
+        }
+        FullJid jid = session.address();
+        boolean wasAvailable = last != null;
+        boolean available = sent.type() == Presence.Type.AVAILABLE;
+        last = available ? sent : null;
+        session.replicateState();
+        if (!available && !wasAvailable && directed.isEmpty()) {
+            return;
+        }
+        for (Binding binding : sessions.available(jid)) {
+            FullJid resource = binding.resource().equals(jid.resource())
+                    ? jid
+                    : jid.bareJid().withResource(binding.resource());
+            session.context().router().route(sent.withTo(resource), session);
+            if (available && !wasAvailable && !resource.equals(jid)) {
+                session.context().router().route(Presence.of(Presence.Type.PROBE, jid, resource), null);
+            }
+        }
+        if (available || wasAvailable) {
+            session.sessionContext().rules().broadcast(session, sent, !wasAvailable);
+        }
+        if (available) {
+            sendMessageOfTheDay();
+        } else {
+            session.deliver(sent.withTo(jid), null);
+            directed.removeIf(to -> wasAvailable && to.resource() == null && isSubscriber(to));
+            directed.forEach(to -> session.context().router().route(sent.withTo(to), session));
+            directed.clear();
+        }
+    }
+
+    /** Sends the message of the day, once per session, as a headline from the domain (RFC 6121 5.2.2). */
+    private void sendMessageOfTheDay() {
+        String text = sessions.messageOfTheDay();
+        if (text != null && !session.get(SessionAttribute.MOTD_SENT)) {
+            FullJid jid = session.address();
+            Element body = Element.of("body", Namespaces.CLIENT).text(text).build();
+            session.deliver(Message.of(Message.Type.HEADLINE, Jid.of(jid.domain()), jid, body), null);
+        }
+        session.set(SessionAttribute.MOTD_SENT, true);
+    }
+
+    /** Enables or disables Message Carbons (XEP-0280). The result completes when the directory has the change. */
+    public CompletionStage<Void> setCarbons(boolean wanted) {
+        carbons = wanted;
+        byte[] attributes = SessionAvailabilityCodec.withCarbons(published, wanted);
+        if (Arrays.equals(attributes, published)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        published = attributes;
+        return sessions.publish(session, attributes);
+    }
+
+    /**
+     * Returns the session's encoded PEP notification filter, as published in the session directory. Unavailable
+     * presence clears it.
+     */
+    public byte[] interests() {
+        return SessionAvailabilityCodec.interests(published);
+    }
+
+    /**
+     * Replaces the encoded PEP notification filter of an available session. The stage completes when the session
+     * directory has the change.
+     */
+    public CompletionStage<Void> setInterests(byte[] interests) {
+        byte[] attributes = SessionAvailabilityCodec.withInterests(published, interests);
+        if (Arrays.equals(attributes, published) && interests.length == 0) {
+            return CompletableFuture.completedFuture(null);
+        }
+        // Publish the filter even if it is unchanged, because the caller may be retrying a failed update.
+        published = attributes;
+        return sessions.publish(session, attributes);
+    }
+
+    /**
+     * Applies {@code change} to the last broadcast presence and broadcasts the result. Does nothing if the session is
+     * unavailable or the presence is unchanged.
+     */
+    public void rebroadcast(UnaryOperator<Presence> change) {
+        Presence changed = last == null ? null : change.apply(last);
+        if (changed != null && !changed.equals(last)) {
+            applyBroadcast(changed);
+        }
+    }
+
+    /** Restores the presence of a migrated session from its replicated state and its directory entry. */
+    public void restore(@Nullable Presence broadcast, Set<Jid> directedTo, Binding binding) {
+        last = broadcast;
+        directed.addAll(directedTo);
+        published = binding.attributes();
+        carbons = SessionAvailabilityCodec.wantsCarbons(binding);
+    }
+
+    /** Returns the recipients of directed presence. The caller must not modify the set. */
+    public Set<Jid> directed() {
+        return directed;
+    }
+
+    /** Returns whether the session has sent directed available presence to this address. */
+    public boolean hasDirectedPresenceTo(Jid to) {
+        return directed.contains(to);
+    }
+
+    /** Removes and returns the matching recipients of directed presence; the caller sends them unavailable presence. */
+    public Set<Jid> removeDirected(Predicate<Jid> filter) {
+        Set<Jid> removed = new LinkedHashSet<>(directed);
+        removed.removeIf(filter.negate());
+        directed.removeAll(removed);
+        return removed;
+    }
+
+    /**
+     * Returns the priority of a presence (RFC 6121 4.7.2.3): 0 if it has none, or null if it is not an integer from
+     * -128 to 127.
+     */
+    static @Nullable Integer priority(Presence presence) {
+        Element priority = presence.child("priority", Namespaces.CLIENT);
+        if (priority == null) {
+            return 0;
+        }
+        try {
+            int number = Integer.parseInt(priority.text().strip());
+            return number < SessionAvailabilityCodec.MIN_PRIORITY || number > SessionAvailabilityCodec.MAX_PRIORITY
+                    ? null
+                    : number;
+        } catch (NumberFormatException notANumber) {
+            return null;
+        }
+    }
+
+    private void bounce(Presence sent, StanzaError error) {
+        Stanza reply = error.error(sent);
+        if (reply != null) {
+            session.deliver(reply.withTo(session.address()), null);
+        }
+    }
+
+    private boolean isSubscriber(Jid watcher) {
+        return session.sessionContext().rules().isSubscriber(session.address().bareJid(), watcher);
+    }
+
+    /**
+     * Answers probes from the account's own resources, its subscribers and recipients of directed presence (RFC 6121
+     * 4.3.2).
+     */
+    void handleProbe(Presence probe) {
+        Presence current = last;
+        Jid from = probe.from();
+        if (from != null && current != null && mayProbe(from)) {
+            session.context().router().route(current.withTo(from), session);
+        }
+    }
+
+    /** Returns the last broadcast presence, or null if the session is not available. */
+    @Nullable
+    Presence last() {
+        return last;
+    }
+
+    private boolean mayProbe(Jid from) {
+        return from.bare().equals(session.address().bareJid())
+                || directed.contains(from)
+                || directed.contains(from.bare())
+                || isSubscriber(from);
+    }
+}

@@ -1,0 +1,33 @@
+package org.trestle.xmpp.session;
+
+import org.trestle.protocol.jid.Jid;
+import org.trestle.xmpp.endpoint.duplicate.LogPosition;
+
+/**
+ * The operations through which a session replicates its state to the standby node. They replicate nothing unless the
+ * session is resumable. The {@code replication} package implements this interface. It is called on the session's event
+ * loop.
+ */
+public interface SessionReplication {
+    /** Records a sender's sequence number and returns false if the stanza is a duplicate. */
+    boolean isNew(String sequenceId, int sequenceNumber);
+
+    /** Records that the session has received all stanzas derived from the Raft log up to this position. */
+    void advanceLogPosition(LogPosition position);
+
+    /** Schedules the replication of the session's presence and attributes. */
+    void stateChanged();
+
+    /** Replicates that the client has received available or unavailable presence from a sender. */
+    void presenceReceived(boolean available, Jid sender, String senderSession);
+
+    /**
+     * Stops replication because this node has stopped serving. The standby's replica is left as it is: a replication
+     * record may have been lost, so further records could corrupt it. Stanzas that have not reached the standby and
+     * exist only on this node are routed again once this node is serving.
+     */
+    void suspend();
+
+    /** Returns the heap that duplicate detection holds, in bytes. */
+    long footprint();
+}

@@ -1,0 +1,535 @@
+package org.trestle.xmpp.sm;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.time.Timers;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
+import org.trestle.xmpp.endpoint.EndpointContext;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.policy.StreamManagementLimits;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionLifecycle;
+import org.trestle.xmpp.session.SessionPushWakeupHook;
+import org.trestle.xmpp.session.StreamManagementOperations;
+import org.trestle.xmpp.stream.ConferenceUrlParameters;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.XmppStream;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
+
+/**
+ * Stream management (XEP-0198) for one session. It counts inbound stanzas, keeps outbound stanzas until the client
+ * acknowledges them, and lets the session outlive its connection for a limited time. Confined to the session's event
+ * loop.
+ */
+public final class ResumableStream implements StreamManagementOperations, InboundAckTracker.Host {
+    /**
+     * With this many unacknowledged stanzas, an acknowledgement is requested immediately instead of at the next tick.
+     */
+    private static final int ACK_REQUEST_STANZAS = 16;
+
+    private static final int ACK_REQUEST_BYTES = 64 * 1024;
+
+    /**
+     * If a client leaves an acknowledgement request unanswered for this long, the {@link SessionPushWakeupHook} is notified,
+     * for example to send a push notification. This is much shorter than the timeout that disconnects the client.
+     */
+    private static final Duration WAKE_AFTER_SILENCE = Duration.ofSeconds(5);
+
+    /**
+     * The maximum age of the queued stanzas that are reported to the {@link SessionPushWakeupHook}, for example for a push
+     * notification, when a client stops reading. Older stanzas have already been reported, perhaps by another node.
+     */
+    private static final Duration WAKE_MAX_AGE = Duration.ofMinutes(1);
+
+    private enum Mode {
+        /** The client has not enabled stream management. */
+        DISABLED,
+        /** The session is moving here, and its output is buffered until its replica has been restored. */
+        RESTORING,
+        ENABLED
+    }
+
+    private final ClientSession session;
+    private final StreamManagementFactory shared;
+    private final EndpointContext context;
+    private final StreamManagementLimits limits;
+    private final UnacknowledgedQueue unacknowledged;
+    private final StreamManagementReplication replication;
+    private final InboundAckTracker inbound;
+
+    private Mode mode;
+    private volatile Duration timeout = Duration.ZERO;
+    private boolean ackRequested;
+    private boolean resending;
+    private boolean silent;
+    private volatile @Nullable PushHibernatedSessionState sleep;
+    private long ackRequestedAtNanos;
+    private long bytesBeforeAckRequest;
+    private int detachCount;
+    private Timers.@Nullable Timer expiryTimer;
+
+    ResumableStream(ClientSession session, StreamManagementFactory shared) {
+        this.session = session;
+        this.shared = shared;
+        this.context = shared.context();
+        this.limits = context.limits().management();
+        this.mode = session.isRestoring() ? Mode.RESTORING : Mode.DISABLED;
+        this.unacknowledged = new UnacknowledgedQueue(session.memory()::retain, session.memory()::release);
+        this.inbound = new InboundAckTracker(this);
+        this.replication = shared.replication().apply(this);
+    }
+
+    /** Returns the stream management of a session. */
+    public static ResumableStream of(ClientSession session) {
+        return (ResumableStream) session.management();
+    }
+
+    public ClientSession session() {
+        return session;
+    }
+
+    public UnacknowledgedQueue unacknowledged() {
+        return unacknowledged;
+    }
+
+    @Override
+    public StreamManagementReplication replication() {
+        return replication;
+    }
+
+    @Override
+    public @Nullable Enabled enable(boolean resume, int seconds) {
+        if (isEnabled()) {
+            return null;
+        }
+        mode = Mode.ENABLED;
+        inbound.startCounting();
+        if (!resume || limits.resumption().isZero()) {
+            return new Enabled(null, 0);
+        }
+        Duration requestedTimeout = Duration.ofSeconds(seconds);
+        Duration limit = shared.maxResumptionTime(session.address().bareJid());
+        timeout = seconds == 0 || requestedTimeout.compareTo(limit) > 0 ? limit : requestedTimeout;
+        replication.start();
+        return new Enabled(ResumptionIds.of(session), (int) timeout.toSeconds());
+    }
+
+    @Override
+    public boolean isEnabled() {
+        return mode == Mode.ENABLED;
+    }
+
+    @Override
+    public int handled() {
+        return isEnabled() ? inbound.handled() : 0;
+    }
+
+    @Override
+    public void whenDurable(IntConsumer task) {
+        inbound.whenSafe(task);
+    }
+
+    @Override
+    public InboundAckTracker inbound() {
+        return inbound;
+    }
+
+    /** Returns the resumption timeout, which is zero if the session is not resumable. */
+    public Duration timeout() {
+        return timeout;
+    }
+
+    @Override
+    public boolean isResumable() {
+        return !timeout.isZero();
+    }
+
+    @Override
+    public boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
+        if (mode == Mode.DISABLED) {
+            return session.stream().send(stanza);
+        }
+        UnacknowledgedQueue.SentStanza sent = new UnacknowledgedQueue.SentStanza(
+                stanza, copy, context.timers().now(), shared.position().getAsLong());
+        if (mode == Mode.RESTORING) {
+            replication.bufferUntilRestored(sent, origin);
+            return true;
+        }
+        unacknowledged.add(sent);
+        replication.replicate(sent, source, origin);
+        if (!session.isDetached()) {
+            send(stanza);
+            if (silent) {
+                shared.wakeup().unread(session, stanza);
+            } else if (session.hasCsiQueue()) {
+                shared.wakeup().sentWhileInactive(session, stanza);
+            }
+            return true;
+        }
+        PushHibernatedSessionState sleeping = sleep;
+        shared.wakeup().unread(session, stanza);
+        if (sleeping != null) {
+            sleeping.queueGrew();
+        }
+        if (isQueueFull()) {
+            context.meters().detachedQueueFull();
+            session.end(null);
+        }
+        return true;
+    }
+
+    private void reportUnread() {
+        Instant oldest = context.timers().now().minus(WAKE_MAX_AGE);
+        for (UnacknowledgedQueue.SentStanza sent : unacknowledged.all()) {
+            if (sent.at().isAfter(oldest)) {
+                shared.wakeup().unread(session, sent.stanza());
+            }
+        }
+    }
+
+    @Override
+    public boolean isSleeping() {
+        return sleep != null;
+    }
+
+    private void send(Stanza stanza) {
+        if (isResumable()) {
+            replication.sendWhenReplicated(stanza);
+        } else {
+            sendNow(stanza);
+        }
+    }
+
+    /** Writes a stanza that is already in the unacknowledged queue to the stream. */
+    public void sendNow(Stanza stanza) {
+        session.stream().send(stanza);
+        requestAckIfDue();
+    }
+
+    @Override
+    public void ending() {
+        replication.releaseWithheld(0);
+    }
+
+    /** Requests an acknowledgement if enough stanzas or bytes are unacknowledged. */
+    private void requestAckIfDue() {
+        int written = unacknowledged.size() - replication.withheld();
+        if (!ackRequested
+                && !resending
+                && (written >= ACK_REQUEST_STANZAS || (written > 0 && unacknowledged.bytes() >= ACK_REQUEST_BYTES))) {
+            requestAck();
+        }
+    }
+
+    @Override
+    public void requestAck() {
+        ackRequested = true;
+        ackRequestedAtNanos = context.nanos();
+        bytesBeforeAckRequest = unacknowledged.bytes();
+        session.stream().requestAcknowledgement();
+    }
+
+    @Override
+    public void requestAckOnce() {
+        if (isEnabled() && !ackRequested) {
+            requestAck();
+        }
+    }
+
+    @Override
+    public boolean isOverdue() {
+        if (!isEnabled() || session.isDetached()) {
+            return false;
+        }
+        if (ackRequested) {
+            long now = context.nanos();
+            if (!silent && now - ackRequestedAtNanos >= WAKE_AFTER_SILENCE.toNanos()) {
+                silent = true;
+                reportUnread();
+            }
+            long overdue = Math.min(now - ackRequestedAtNanos, now - session.lastReceivedNanos())
+                    - context.limits().pingTimeout().toNanos();
+            return overdue > 0 && !session.isReadingBacklog(bytesBeforeAckRequest, overdue);
+        }
+        if (unacknowledged.size() > 0) {
+            requestAck();
+        }
+        return false;
+    }
+
+    @Override
+    public int sent() {
+        return unacknowledged.sent();
+    }
+
+    @Override
+    public boolean hasAcknowledged(int count) {
+        return unacknowledged.acknowledged() - count >= 0;
+    }
+
+    @Override
+    public boolean isQueueFull() {
+        return unacknowledged.size() >= limits.stanzas() || unacknowledged.bytes() >= limits.bytes();
+    }
+
+    @Override
+    public @Nullable StreamError acknowledged(int count) {
+        if (!unacknowledged.acknowledge(count)) {
+            return tooHigh(count);
+        }
+        // A client can acknowledge stanzas that have not been sent yet because they are waiting for replication to the
+        // standby node. Send those now. They have just left the unacknowledged queue, so their memory is no longer
+        // counted.
+        replication.releaseWithheld(unacknowledged.size());
+        ackRequested = false;
+        silent = false;
+        replication.countsChanged();
+        requestAckIfDue();
+        session.writable();
+        return null;
+    }
+
+    // The following methods support replication and migration between nodes.
+
+    /** Enables stream management for a migrated session whose counts and queue have been restored. */
+    public void enableRestored(Duration resumptionTimeout, boolean clientConnected) {
+        mode = Mode.ENABLED;
+        timeout = resumptionTimeout;
+        replication.start();
+        if (clientConnected) {
+            PushHibernatedSessionState.end(session);
+            resend();
+        } else {
+            detach();
+        }
+    }
+
+    /**
+     * Returns the URL query parameters that a session has after it resumes on a new stream. A session that has a token
+     * keeps its own parameters. A session without a token takes those of the stream if the stream has a token, or if
+     * the session has no room name. A session can lack its token because its replica came from a node of an earlier
+     * release.
+     */
+    public static ConferenceUrlParameters resumedQuery(
+            ConferenceUrlParameters ofSession, ConferenceUrlParameters ofStream) {
+        boolean adopt = ofSession.token().isEmpty()
+                && (!ofStream.token().isEmpty() || ofSession.room().isEmpty());
+        return adopt ? ofStream : ofSession;
+    }
+
+    /** Returns the error for a client that acknowledges more stanzas than it was sent (XEP-0198 6). */
+    private StreamError tooHigh(int count) {
+        String sent = Integer.toUnsignedString(unacknowledged.sent());
+        String claimed = Integer.toUnsignedString(count);
+        return new StreamError(
+                StreamError.Condition.UNDEFINED_CONDITION,
+                "You acknowledged " + claimed + " stanzas, but I only sent you " + sent + " so far.",
+                null,
+                Element.of("handled-count-too-high", Namespaces.STREAM_MANAGEMENT)
+                        .attribute("h", claimed)
+                        .attribute("send-count", sent)
+                        .build());
+    }
+
+    @Override
+    public void detach() {
+        replication.discardWithheld();
+        session.lifecycle().detach();
+        ackRequested = false;
+        int detachNumber = ++detachCount;
+        expiryTimer = context.timers()
+                .after(
+                        startSleepIfWakeable(),
+                        () -> session.onLoop(() -> {
+                            if (session.isDetached() && detachNumber == detachCount) {
+                                context.meters().resumptionExpired();
+                                session.end(null);
+                            }
+                        }));
+        reportUnread();
+        context.meters().detached();
+        session.onDisconnected();
+    }
+
+    /**
+     * Puts the session to sleep if its client can be woken, for example by a push notification, and returns how long it
+     * stays resumable. A session whose resumption timeout is shorter than the server's maximum keeps that timeout and
+     * does not sleep.
+     */
+    private Duration startSleepIfWakeable() {
+        Duration sleepTimeout = shared.wakeup().sleepTimeout(session);
+        if (sleepTimeout.compareTo(timeout) <= 0 || timeout.compareTo(limits.resumption()) < 0) {
+            return timeout;
+        }
+        PushHibernatedSessionState sleeping = new PushHibernatedSessionState(this);
+        sleep = sleeping;
+        return sleeping.remaining(sleepTimeout, context.timers().now());
+    }
+
+    /**
+     * Resumes the session on another stream (XEP-0198 5). The count in {@code <resumed/>} must include every stanza that
+     * this node has received, or the client would send those again. It also acknowledges them, so the resumption waits
+     * until they would survive a failure of this node.
+     *
+     * @param acknowledged the number of stanzas that the client has received
+     */
+    CompletionStage<ResumeResult> resume(XmppStream other, int acknowledged) {
+        ResumeResult refusal = acceptResumption(acknowledged);
+        if (refusal != null) {
+            return CompletableFuture.completedFuture(refusal);
+        }
+        boolean wasAttached = !session.isDetached();
+        XmppStream previous = session.stream();
+        if (wasAttached && inbound.isSettled()) {
+            session.onDisconnected();
+        } else if (wasAttached) {
+            detach();
+        }
+        if (wasAttached) {
+            previous.abandon(
+                    StreamError.of(StreamError.Condition.CONFLICT, "this session was resumed on another stream"));
+        }
+        if (inbound.isSettled()) {
+            return CompletableFuture.completedFuture(attach(other));
+        }
+        return inbound.awaitSettled(context.timers())
+                .thenComposeAsync(
+                        isSettled -> isSettled
+                                ? resume(other, acknowledged)
+                                : CompletableFuture.completedFuture(new ResumeResult.NotNow()),
+                        session::runLater);
+    }
+
+    /** Applies the count of a resuming client. Returns the answer if the session cannot be resumed, or else null. */
+    private @Nullable ResumeResult acceptResumption(int acknowledged) {
+        if (session.isSuperseded()) {
+            return new ResumeResult.NotNow();
+        }
+        if (session.stream() instanceof DisconnectedPlaceholderStream) {
+            inbound.restartResendWindow();
+        }
+        if (session.isClosed() || !isResumable()) {
+            return new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, handled());
+        }
+        StreamError error = acknowledged(acknowledged);
+        return error == null ? null : new ResumeResult.Broken(error);
+    }
+
+    private ResumeResult attach(XmppStream other) {
+        session.lifecycle().attach();
+        ackRequested = false;
+        cancelExpiry();
+        sleep = null;
+        PushHibernatedSessionState.end(session);
+        session.attachStream(other);
+        resend();
+        session.setCsiQueue(null);
+        context.meters().resumed();
+
+        ConferenceUrlParameters query = resumedQuery(session.query(), other.query());
+        if (!query.equals(session.query())) {
+            session.query(query);
+            session.replicateState();
+        }
+        session.renewCredential();
+        return new ResumeResult.Resumed(session, handled());
+    }
+
+    /**
+     * Resends the unacknowledged stanzas after a resumption. The stream queues them until it has sent
+     * {@code <resumed/>}. No acknowledgement is requested while they are resent, because such a request is not queued
+     * and would reach the client before {@code <resumed/>}.
+     */
+    private void resend() {
+        replication.discardWithheld();
+        resending = true;
+        unacknowledged.all().forEach(sent -> send(sent.stanza()));
+        resending = false;
+    }
+
+    @Override
+    public void recordFinalCount() {
+        if (isResumable()) {
+            shared.history().add(session.id(), session.address().bareJid(), handled());
+        }
+    }
+
+    @Override
+    public void releaseQueue() {
+        cancelExpiry();
+        if (session.lifecycle().ownership() == SessionLifecycle.Ownership.MOVED) {
+            replication.discardWithheld();
+            unacknowledged.drain();
+            replication.drainBuffered();
+            return;
+        }
+        replication.stop();
+        List<UnacknowledgedQueue.SentStanza> left = new ArrayList<>(unacknowledged.drain());
+        left.addAll(replication.drainBuffered());
+        for (UnacknowledgedQueue.SentStanza sent : left) {
+            shared.failover()
+                    .rerouteUnacknowledged(sent.stanza(), sent.copy(), sent.at(), sent.position(), session.id());
+        }
+    }
+
+    @Override
+    public void tick() {
+        inbound.sendPartialAckIfOverdue();
+        replication.tick();
+    }
+
+    private void cancelExpiry() {
+        Timers.Timer timer = expiryTimer;
+        expiryTimer = null;
+        if (timer != null) {
+            timer.cancel();
+        }
+    }
+
+    // The following methods implement InboundAckTracker.Host.
+
+    @Override
+    public void execute(Runnable task) {
+        session.onLoop(task);
+    }
+
+    @Override
+    public long nanos() {
+        return context.nanos();
+    }
+
+    @Override
+    public boolean isReplicated() {
+        return replication.isReplicated();
+    }
+
+    @Override
+    public boolean hasStandby() {
+        return context.replication().hasStandby();
+    }
+
+    @Override
+    public boolean isSuperseded() {
+        return session.isSuperseded();
+    }
+
+    @Override
+    public void afterBarrier(Runnable task) {
+        context.replication().whenSafe(session, task);
+    }
+
+    @Override
+    public void deliveredCountChanged() {
+        replication.countsChanged();
+    }
+}

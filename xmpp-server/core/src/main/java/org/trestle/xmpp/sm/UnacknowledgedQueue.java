@@ -1,0 +1,146 @@
+package org.trestle.xmpp.sm;
+
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.stanza.Stanza;
+
+/**
+ * The outbound stanzas that a client has not acknowledged (XEP-0198 4), oldest first. Its entries are plain values and
+ * all changes go through this class, so that the standby's replica can mirror the queue. Counts are unsigned 32-bit
+ * integers that wrap around.
+ */
+public final class UnacknowledgedQueue {
+
+    /**
+     * A stanza that was sent to the client and has not been acknowledged.
+     *
+     * @param copy whether other recipients also got the stanza
+     * @param at when the stanza was first sent
+     * @param position the Raft log index that this node's session directory had reached at that time
+     */
+    public record SentStanza(Stanza stanza, boolean copy, Instant at, long position) {
+        /**
+         * Creates the queue entry for a stanza that results from a Raft log entry, such as a room message. The standby
+         * node uses this for stanzas that it has computed itself, and that the session's node had not reported as sent
+         * before it failed.
+         */
+        public static SentStanza fromLog(Stanza stanza, boolean copy) {
+            return new SentStanza(stanza, copy, Instant.EPOCH, 0);
+        }
+
+        private boolean isFromLog() {
+            return position == 0 && at.equals(Instant.EPOCH);
+        }
+    }
+
+    private final Queue<SentStanza> queue = new ArrayDeque<>(4);
+    private final Consumer<Stanza> retain;
+    private final Consumer<Stanza> release;
+    private long bytes;
+    private int acknowledged;
+
+    /**
+     * Creates an empty queue. {@code retain} and {@code release} account for the memory of each stanza that enters or
+     * leaves the queue.
+     */
+    UnacknowledgedQueue(Consumer<Stanza> retain, Consumer<Stanza> release) {
+        this.retain = retain;
+        this.release = release;
+    }
+
+    public void add(SentStanza sent) {
+        queue.add(sent);
+        bytes += sent.stanza().footprint();
+        retain.accept(sent.stanza());
+    }
+
+    /** Removes the stanzas up to the client's count. Returns false and changes nothing if the count is out of range. */
+    boolean acknowledge(int count) {
+        // Counts wrap around, so they are compared by subtraction.
+        int newlyAcknowledged = count - acknowledged;
+        if (newlyAcknowledged < 0 || newlyAcknowledged > queue.size()) {
+            return false;
+        }
+        acknowledged = count;
+        for (int i = 0; i < newlyAcknowledged; i++) {
+            Stanza stanza = queue.remove().stanza();
+            bytes -= stanza.footprint();
+            release.accept(stanza);
+        }
+        return true;
+    }
+
+    /**
+     * Removes stanzas that were never written to a connection. {@code ages} marks them, with bit 0 for the newest
+     * stanza in the queue.
+     */
+    void removeUnsent(BitSet ages) {
+        for (int age = queue.size() - 1; age >= 0; age--) {
+            SentStanza sent = queue.remove();
+            if (ages.get(age)) {
+                bytes -= sent.stanza().footprint();
+                release.accept(sent.stanza());
+            } else {
+                queue.add(sent);
+            }
+        }
+    }
+
+    /** Returns the number of stanzas sent so far. */
+    int sent() {
+        return acknowledged + queue.size();
+    }
+
+    int size() {
+        return queue.size();
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    public List<SentStanza> all() {
+        return List.copyOf(queue);
+    }
+
+    public int acknowledged() {
+        return acknowledged;
+    }
+
+    /**
+     * Restores the queue of a migrated session.
+     *
+     * @param count the number of acknowledged stanzas, according to the replica
+     * @param clientCount the number of received stanzas that the client reports, or null if it is not connected. It may
+     *     exceed the number in the replica, if the failed node sent stanzas that it could no longer replicate. Stanzas
+     *     that the standby computed from the Raft log stay queued regardless of this count; see
+     *     {@link SentStanza#fromLog}.
+     * @param now the send time to record for the stanzas that were computed from the log
+     */
+    public void restore(int count, List<SentStanza> sent, @Nullable Integer clientCount, Instant now) {
+        acknowledged = count;
+        sent.stream().filter(each -> !each.isFromLog()).forEach(this::add);
+        if (clientCount != null && !acknowledge(clientCount) && clientCount - acknowledged > queue.size()) {
+            drain();
+            acknowledged = clientCount;
+        }
+        sent.stream()
+                .filter(SentStanza::isFromLog)
+                .forEach(each -> add(new SentStanza(each.stanza, each.copy, now, 0)));
+    }
+
+    /** Removes and returns all stanzas. */
+    List<SentStanza> drain() {
+        List<SentStanza> all = all();
+        acknowledged = sent();
+        all.forEach(sent -> release.accept(sent.stanza()));
+        queue.clear();
+        bytes = 0;
+        return all;
+    }
+}

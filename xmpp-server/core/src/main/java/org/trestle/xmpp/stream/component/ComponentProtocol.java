@@ -1,0 +1,109 @@
+package org.trestle.xmpp.stream.component;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaReader;
+import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
+import org.trestle.protocol.xml.StartTag;
+import org.trestle.protocol.xml.Token;
+import org.trestle.xmpp.stream.ClientHeader;
+import org.trestle.xmpp.stream.InboundStanzaParser;
+import org.trestle.xmpp.stream.ServerHeader;
+import org.trestle.xmpp.stream.StreamCounters.Event;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamError.Condition;
+import org.trestle.xmpp.stream.StreamLifecycleHandler;
+import org.trestle.xmpp.stream.StreamListener;
+import org.trestle.xmpp.stream.StreamProtocolHandler;
+
+/** Drives a component stream through the header and the handshake, and then handles its stanzas (XEP-0114 3). */
+final class ComponentProtocol implements StreamProtocolHandler {
+    private final StreamLifecycleHandler stream;
+    private final ComponentStreamBackend host;
+
+    private @Nullable String domain;
+    private String content = Namespaces.COMPONENT;
+    private StanzaReader reader = StanzaReader.ofComponent(null);
+
+    ComponentProtocol(StreamLifecycleHandler stream, ComponentStreamBackend host) {
+        this.stream = stream;
+        this.host = host;
+    }
+
+    @Override
+    public void header(StartTag tag) {
+        String requested = ClientHeader.domain(tag.attribute("to"));
+        domain = requested;
+        // Some components open their stream with the jabber:client namespace and expect it in the response. Accept that
+        // namespace only if the header has no version attribute. A header with a version comes from an XMPP client,
+        // which is refused on this port.
+        boolean asClients = tag.defaultNamespace().equals(Namespaces.CLIENT) && tag.attribute("version") == null;
+        content = asClients ? Namespaces.CLIENT : Namespaces.COMPONENT;
+        StreamError error = ClientHeader.nameError(tag, content);
+        if (error == null && requested == null) {
+            error = StreamError.of(
+                    Condition.IMPROPER_ADDRESSING, "the stream header needs the component's domain in 'to'");
+        }
+        if (error == null && !host.accepting()) {
+            error = StreamError.of(Condition.SYSTEM_SHUTDOWN, "this node has lost quorum; connect to another node");
+        }
+        if (error != null) {
+            stream.close(error);
+            return;
+        }
+        reader = StanzaReader.ofComponent(tag.lang());
+        stream.sendHeader(serverHeader(), null);
+    }
+
+    @Override
+    public ServerHeader serverHeader() {
+        return ServerHeader.toComponent(stream.id(), domain, content);
+    }
+
+    @Override
+    public void child(Token.Child child) {
+        StreamListener connection = stream.listener();
+        if (connection != null) {
+            Stanza stanza = InboundStanzaParser.read(stream, reader, child);
+            if (stanza != null) {
+                connection.stanza(stanza);
+            }
+        } else if (child.tag().is("handshake", Namespaces.COMPONENT)
+                || child.tag().is("handshake", Namespaces.CLIENT)) {
+            Element handshake = child.element();
+            if (handshake.firstChild() != null) {
+                stream.close(StreamError.of(Condition.INVALID_XML, "the handshake must contain only text"));
+                return;
+            }
+            String digest = handshake.text().trim();
+            stream.await(
+                    host.handshake(stream, domain(), stream.id(), digest),
+                    (verdict, failure) -> handshakeDone(verdict));
+        } else {
+            stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "send the handshake first"));
+        }
+    }
+
+    private void handshakeDone(@Nullable ComponentHandshakeResult verdict) {
+        if (verdict instanceof ComponentHandshakeResult.Accepted accepted) {
+            if (stream.open(accepted.listener(), () -> stream.sendXml("<handshake/>"))) {
+                stream.authenticated(null);
+            }
+        } else {
+            stream.count(Event.AUTHENTICATION_FAILED);
+            stream.close(
+                    verdict instanceof ComponentHandshakeResult.Refused refused
+                            ? refused.error()
+                            : StreamError.of(Condition.INTERNAL_SERVER_ERROR));
+        }
+    }
+
+    private String domain() {
+        String known = domain;
+        if (known == null) {
+            throw new IllegalStateException("the component has sent no header yet");
+        }
+        return known;
+    }
+}

@@ -1,0 +1,115 @@
+package org.trestle.xmpp.stream.transport;
+
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.xml.Token;
+
+/**
+ * Controls when the input of one connection is processed and when it is suspended. Confined to the connection's event
+ * loop.
+ */
+public final class InboundFlowController {
+    private enum Mode {
+        /** Input is processed unless it is suspended or backpressure applies. */
+        USUAL,
+        /** Input is processed unconditionally, in order to receive the peer's closing tag. */
+        ALL,
+        NOTHING
+    }
+
+    private final Supplier<@Nullable Token> source;
+    private final Consumer<Token> sink;
+    private final Consumer<Boolean> reading;
+    private Mode mode = Mode.USUAL;
+    private boolean receivedSinceLastCheck;
+    private int suspensions;
+    private boolean wanted = true;
+    private boolean draining;
+
+    /**
+     * @param source returns the next token, or null if none is available
+     * @param sink receives the tokens while input is not suspended
+     * @param reading enables or disables reading from the connection
+     */
+    public InboundFlowController(Supplier<@Nullable Token> source, Consumer<Token> sink, Consumer<Boolean> reading) {
+        this.source = source;
+        this.sink = sink;
+        this.reading = reading;
+    }
+
+    /** Records that input has arrived. */
+    public void markReceived() {
+        receivedSinceLastCheck = true;
+    }
+
+    /** Whether any input has arrived since the previous call. */
+    public boolean receivedSinceLastCheck() {
+        boolean was = receivedSinceLastCheck;
+        receivedSinceLastCheck = false;
+        return was;
+    }
+
+    /**
+     * Stops reading ({@code on} is false) or continues it, as backpressure from slow recipients of this connection's
+     * stanzas.
+     */
+    public void wanted(boolean on) {
+        wanted = on;
+        update();
+    }
+
+    /** Suspends input while other work is pending. */
+    public void suspend() {
+        suspensions++;
+        update();
+    }
+
+    /** Undoes one {@link #suspend} and processes the buffered input. */
+    public void resume() {
+        suspensions--;
+        update();
+        drain();
+    }
+
+    /**
+     * Reads and processes all further input regardless of backpressure, in order to receive the peer's closing tag.
+     * Called when the server has closed its stream.
+     */
+    public void readUntilClosed() {
+        mode = Mode.ALL;
+        update();
+    }
+
+    /** Stops passing on input. Called when the connection has closed. */
+    public void stop() {
+        mode = Mode.NOTHING;
+    }
+
+    private void update() {
+        reading.accept(mode != Mode.USUAL || (wanted && suspensions == 0));
+    }
+
+    public boolean isDraining() {
+        return draining;
+    }
+
+    /** Delivers the available tokens until input is suspended. */
+    public void drain() {
+        if (draining) {
+            return;
+        }
+        draining = true;
+        try {
+            while (mode == Mode.ALL || (mode == Mode.USUAL && wanted && suspensions == 0)) {
+                Token token = source.get();
+                if (token == null) {
+                    break;
+                }
+                sink.accept(token);
+            }
+        } finally {
+            draining = false;
+        }
+    }
+}

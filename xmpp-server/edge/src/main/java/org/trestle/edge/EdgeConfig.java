@@ -1,0 +1,79 @@
+package org.trestle.edge;
+
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
+import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.Options;
+import org.trestle.turn.policy.IpNetwork;
+
+/**
+ * The configuration options under {@code trestle.edge}. A port is 0 if it is disabled.
+ *
+ * @param inner the address to which the cluster's nodes and TURN clients of the internal network connect
+ * @param outer the address to which outside clients connect
+ * @param publicAddress the public address that a static NAT maps to {@code outer}, or null
+ * @param proxies the load balancers, whose connections begin with a PROXY protocol header
+ * @param timeout the time after which a silent control connection to a node is considered lost
+ */
+public record EdgeConfig(
+        Path data,
+        InetAddress inner,
+        InetAddress outer,
+        @Nullable InetAddress publicAddress,
+        int tunnelPort,
+        int httpsPort,
+        int clientPort,
+        int httpPort,
+        int serverPort,
+        List<IpNetwork> proxies,
+        Duration timeout,
+        int maxConnections,
+        int maxPendingPerAddress) {
+    private static final String EDGE = "trestle.edge.";
+    private static final int MAX_COUNT = 1_000_000;
+
+    public static EdgeConfig read(Options options) throws ConfigurationException {
+        EdgeConfig config = new EdgeConfig(
+                options.path(EDGE + "data"),
+                address(options, "inner"),
+                address(options, "outer"),
+                options.textOrNull(EDGE + "public-address") == null ? null : address(options, "public-address"),
+                options.port(EDGE + "tunnel"),
+                options.portOr(EDGE + "https", 0),
+                options.portOr(EDGE + "client", 0),
+                options.portOr(EDGE + "http", 0),
+                options.portOr(EDGE + "server", 0),
+                options.list(EDGE + "proxies", "a list of networks, such as [\"10.1.0.0/16\"]", IpNetwork::of),
+                options.duration(EDGE + "timeout", AdvertisedEdgeConfig.MIN_TIMEOUT, AdvertisedEdgeConfig.MAX_TIMEOUT),
+                options.count(EDGE + "limits.connections", 1, MAX_COUNT),
+                options.count(EDGE + "limits.pending-per-address", 1, MAX_COUNT));
+        InetAddress outside = config.publicAddress();
+        if (outside != null && (outside.isAnyLocalAddress() || outside.isMulticastAddress())) {
+            throw options.invalid(
+                    EDGE + "public-address", "the address of this host as outside clients see it, or null");
+        }
+        Set<Integer> used = new HashSet<>();
+        for (String name : List.of("tunnel", "https", "client", "http", "server")) {
+            int port = options.portOr(EDGE + name, 0);
+            if (port != 0 && !used.add(port)) {
+                throw options.invalid(EDGE + name, "a port that no other option of the edge uses");
+            }
+        }
+        return config;
+    }
+
+    private static InetAddress address(Options options, String name) throws ConfigurationException {
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(options.text(EDGE + name));
+        if (address == null) {
+            throw options.invalid(EDGE + name, "an IPv4 or IPv6 address");
+        }
+        return address;
+    }
+}

@@ -1,0 +1,25 @@
+package org.trestle.edge;
+
+import java.nio.file.Path;
+import java.util.Map;
+import org.trestle.runtime.config.ConfigFile;
+import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.config.Options;
+import org.trestle.runtime.relay.TurnConfig;
+import org.trestle.runtime.relay.TurnOptions;
+
+/**
+ * The validated configuration of an edge.
+ *
+ * @param given the options that the file sets, without secrets
+ */
+public record EdgeOptions(NodeConfig node, EdgeConfig edge, TurnConfig turn, Map<String, String> given) {
+
+    /** Loads the configuration, with defaults for the options that the file omits. */
+    public static EdgeOptions load(Path file) throws ConfigurationException {
+        Options options = ConfigFile.read(file);
+        return new EdgeOptions(
+                NodeConfig.read(options, null), EdgeConfig.read(options), TurnOptions.read(options), options.given());
+    }
+}

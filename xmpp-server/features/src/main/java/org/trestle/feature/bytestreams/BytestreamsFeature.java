@@ -1,0 +1,120 @@
+package org.trestle.feature.bytestreams;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.cluster.api.Binding;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.feature.DiscoInfo;
+import org.trestle.xmpp.feature.Feature;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
+import org.trestle.xmpp.feature.FileTransferEndpoints.Login;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqRequest;
+import org.trestle.xmpp.feature.SubdomainService;
+import org.trestle.xmpp.session.DeviceNames;
+
+/**
+ * Implements the discovery and the activation of mediated connections (XEP-0065 4 and 6) at the {@code proxy} subdomain
+ * of each local domain. The optional UDP mode is not supported.
+ */
+public final class BytestreamsFeature implements Feature {
+    private static final String NAMESPACE = "http://jabber.org/protocol/bytestreams";
+    private static final DiscoInfo DESCRIPTION = new DiscoInfo(
+            new DiscoInfo.Identity("proxy", "bytestreams", "SOCKS5 Bytestreams"), List.of(DiscoInfo.INFO, NAMESPACE));
+
+    @Override
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0065", "SOCKS5 Bytestreams", "1.8.2");
+    }
+
+    @Override
+    public void install(FeatureContext context) {
+        FileTransferEndpoints files = context.services().services().files();
+        SubdomainService.install(
+                context,
+                "proxy",
+                NAMESPACE,
+                () -> files.bytestreams() == null ? null : DESCRIPTION,
+                (request, account) -> {
+                    FileTransferEndpoints.Bytestreams proxy = files.bytestreams();
+                    Jid sender = request.iq().from();
+                    if (proxy == null || sender == null || !request.element().is("query", NAMESPACE)) {
+                        request.refuse(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
+                    } else if (request.iq().type() == Iq.Type.GET) {
+                        answerAddress(request, proxy.address(context.services().isOutside(sender)));
+                    } else {
+                        activate(proxy, request, account, context.services());
+                    }
+                });
+    }
+
+    private static void answerAddress(IqRequest request, FileTransferEndpoints.StreamHost address) {
+        request.answer(Element.of("query", NAMESPACE)
+                .attribute("sid", request.element().attribute("sid"))
+                .child(Element.of("streamhost", NAMESPACE)
+                        .attribute("jid", String.valueOf(request.iq().to()))
+                        .attribute("host", address.host())
+                        .attribute("port", Integer.toString(address.port()))
+                        .build())
+                .build());
+    }
+
+    private static void activate(
+            FileTransferEndpoints.Bytestreams proxy, IqRequest request, BareJid account, FeatureServices services) {
+        String sid = request.element().attribute("sid");
+        Element activate = request.element().child("activate", NAMESPACE);
+        Jid target = activate == null ? null : Jid.parse(activate.text().strip());
+        if (sid == null || sid.isEmpty() || target == null) {
+            request.refuse(StanzaError.of(
+                    StanzaError.Condition.BAD_REQUEST, "an activation needs a stream ID and the JID of the target"));
+            return;
+        }
+        LoginCredential credential = services.credentialOf(request);
+        if (credential == null) {
+            request.refuse(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
+            return;
+        }
+        List<Login> logins = new ArrayList<>(List.of(new Login(account.toString(), credential)));
+        // The target's session may be on another node. A credential that is issued now for its device ends with the
+        // same
+        // revocations as the session's own.
+        Binding binding = target instanceof FullJid full
+                ? services.cluster().directory().binding(full.bareJid().toString(), full.resource())
+                : null;
+        if (binding != null && services.accounts().exists(binding.account())) {
+            logins.add(new Login(
+                    binding.account(),
+                    services.accounts().revocations().issue(binding.account(), DeviceNames.of(binding))));
+        }
+        proxy.activate(sha1(sid + request.iq().from() + target), account, logins)
+                .whenComplete((done, failure) -> {
+                    if (failure == null) {
+                        request.answer();
+                    } else {
+                        request.refuse(SubdomainService.errorOf(failure));
+                    }
+                });
+    }
+
+    /** Computes the address that both parties present to the proxy (XEP-0065 5.3.2). */
+    private static String sha1(String text) {
+        try {
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(text.getBytes(UTF_8)));
+        } catch (NoSuchAlgorithmException missing) {
+            throw new IllegalStateException("this Java runtime lacks SHA-1", missing);
+        }
+    }
+}

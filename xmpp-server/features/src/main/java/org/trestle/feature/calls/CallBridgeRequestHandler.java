@@ -1,0 +1,351 @@
+package org.trestle.feature.calls;
+
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.cluster.time.Timers;
+import org.trestle.feature.calls.live.AdmissionGrants;
+import org.trestle.feature.calls.live.AvailableCallBridge;
+import org.trestle.feature.calls.live.LiveCall;
+import org.trestle.feature.calls.live.LiveCallStore;
+import org.trestle.feature.calls.space.GuestPolicy;
+import org.trestle.feature.calls.space.GuestPolicyStore;
+import org.trestle.feature.calls.space.MeetingSpace;
+import org.trestle.feature.calls.space.MeetingSpaceException;
+import org.trestle.feature.calls.space.MeetingSpaceField;
+import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.protocol.call.CallProtocol;
+import org.trestle.protocol.call.Seat;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.component.ComponentNames;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.IqRequest;
+
+/**
+ * Handles the requests of call bridges that host calls in spaces (permanent call addresses). The cluster's replicated
+ * state decides which bridge hosts which call, and the answer to each heartbeat lists the calls assigned to that
+ * bridge. A heartbeat also triggers the cleanup of those calls. Thread-safe.
+ */
+final class CallBridgeRequestHandler {
+    /** A bridge that sends no heartbeat for this long loses its calls to another bridge. */
+    static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(3);
+
+    /**
+     * How long a call's participant list is kept when its bridge no longer reports the call as running, for example
+     * after the bridge has restarted. This gives the participants time to rejoin.
+     */
+    private static final Duration REJOIN_GRACE = Duration.ofSeconds(10);
+
+    private static final Logger log = LoggerFactory.getLogger(CallBridgeRequestHandler.class);
+    private static final Pattern WORD = Pattern.compile("[A-Za-z0-9_-]{1,64}");
+    private static final Pattern CAPACITY = Pattern.compile("[1-9][0-9]?|" + LiveCall.MAX_MEMBERS);
+    private static final Pattern COUNT = Pattern.compile("[0-9]{1,3}");
+    private static final Pattern TEXT = Pattern.compile("\\P{Cc}{1,1100}");
+
+    private final Cluster cluster;
+    private final Timers timers;
+    private final ComponentNames components;
+    private final MeetingSpaceStore spaces;
+    private final LiveCallStore calls;
+    private final GuestPolicyStore policy;
+
+    /**
+     * The heartbeat timeout timer of each call bridge that sends its heartbeats to this node, by the bridge's domain.
+     */
+    private final Map<String, Timers.Timer> expiries = new ConcurrentHashMap<>();
+
+    CallBridgeRequestHandler(FeatureServices services, SecureRandom random) {
+        this.cluster = services.cluster();
+        this.timers = services.timers();
+        this.components = new ComponentNames(services.callBridges(), services.domains());
+        this.spaces = new MeetingSpaceStore(cluster.tables(), random);
+        this.policy = new GuestPolicyStore(cluster.tables());
+        this.calls = new LiveCallStore(cluster, timers::now, random);
+    }
+
+    void close() {
+        expiries.values().forEach(Timers.Timer::cancel);
+    }
+
+    void heartbeat(IqRequest request) {
+        fromBridge(request, domain -> {
+            Element element = request.element();
+            AvailableCallBridge host = new AvailableCallBridge(
+                    domain,
+                    attribute(element, "instance", WORD),
+                    cluster.self().value(),
+                    attribute(element, "media", WORD),
+                    Integer.parseInt(attribute(element, "capacity", CAPACITY)));
+            Set<String> running = new HashSet<>();
+            for (Element call : children(element, "call", CallProtocol.MAX_CALLS_PER_BRIDGE)) {
+                running.add(attribute(call, "id", WORD));
+            }
+            expireUnlessRenewed(host);
+            // If the bridge reports a call that this node does not know, catch up with the replicated log first.
+            // Another node may have just started that call, and the answer must not tell the bridge that it has ended.
+            CompletionStage<Void> current = hostedBy(domain).stream()
+                                    .filter(call -> running.contains(call.id()))
+                                    .count()
+                            == running.size()
+                    ? CompletableFuture.completedFuture(null)
+                    : calls.catchUp();
+            current.thenCompose(done -> calls.hosts().register(host))
+                    .thenCompose(done -> maintain(domain, running))
+                    .whenComplete((done, failure) -> {
+                        if (failure == null) {
+                            request.answer(claims(domain));
+                        } else {
+                            refuse(request, failure);
+                        }
+                    });
+        });
+    }
+
+    private void expireUnlessRenewed(AvailableCallBridge host) {
+        Timers.Timer previous = expiries.put(
+                host.domain(),
+                timers.after(
+                        HEARTBEAT_TIMEOUT,
+                        () -> calls.hosts().unregister(host).whenComplete((done, failure) -> {
+                            if (failure != null) {
+                                log.warn(
+                                        "cannot record that the call bridge {} sends no heartbeats: {}",
+                                        host.domain(),
+                                        FailureCauses.describe(FailureCauses.cause(failure)));
+                            }
+                        })));
+        if (previous != null) {
+            previous.cancel();
+        }
+    }
+
+    /**
+     * Ends calls that are idle or whose space has been deleted, and moves the calls of unavailable bridges to another
+     * bridge.
+     */
+    private CompletionStage<Void> maintain(String domain, Set<String> running) {
+        Instant now = timers.now();
+        List<CompletionStage<?>> changes = new ArrayList<>();
+        for (LiveCall call : calls.list()) {
+            boolean orphaned = calls.hosts().available(call.bridge()) == null;
+            if (!orphaned && !call.bridge().equals(domain)) {
+                continue;
+            }
+            if (spaces.find(call.space()) == null) {
+                changes.add(calls.end(call));
+            } else if (calls.isIdle(call)) {
+                changes.add(calls.endIfIdle(call));
+            } else if (orphaned) {
+                changes.add(calls.ensureHosted(call));
+            } else if (!running.contains(call.id())
+                    && !call.isEmpty()
+                    && call.lastUsed().plus(REJOIN_GRACE).isBefore(now)) {
+                changes.add(calls.update(call, row -> row.equals(call) ? row.emptied(now) : row));
+            }
+        }
+        // A change that fails is attempted again at the next heartbeat.
+        return CompletableFuture.allOf(changes.stream()
+                        .map(CompletionStage::toCompletableFuture)
+                        .toArray(CompletableFuture<?>[]::new))
+                .exceptionally(failure -> null);
+    }
+
+    private List<LiveCall> hostedBy(String domain) {
+        return calls.list().stream()
+                .filter(call -> call.bridge().equals(domain))
+                .toList();
+    }
+
+    private Element claims(String domain) {
+        Element.Builder host = Element.of("host", CallProtocol.NAMESPACE)
+                .attribute("time", String.valueOf(timers.now().toEpochMilli()));
+        GuestPolicy rules = policy.get();
+        for (LiveCall call : hostedBy(domain)) {
+            MeetingSpace space = spaces.find(call.space());
+            if (space != null) {
+                host.child(claim(call, new AdmissionGrants(space, rules)).build());
+            }
+        }
+        return host.build();
+    }
+
+    private static Element.Builder claim(LiveCall call, AdmissionGrants grants) {
+        List<Seat> seats = call.seating().seats();
+        return Element.of("call", CallProtocol.NAMESPACE)
+                .attribute("id", call.id())
+                .attribute("locked", String.valueOf(call.locked()))
+                .attribute("members", String.valueOf(call.members().size()))
+                .attribute("waiting-room", String.valueOf(call.hasWaitingRoom(grants.space())))
+                .attribute("waiting", String.valueOf(call.seating().waiting()))
+                .attribute("seats", seats == null ? "unknown" : String.valueOf(seats.size()))
+                .attribute("grants", String.join(" ", grants.all()));
+    }
+
+    /**
+     * Answers with the rules, the seats and the invitation of one call. Unlike the answer to a heartbeat, it reflects
+     * every change that was committed before the request.
+     */
+    void state(IqRequest request) {
+        fromBridge(request, domain -> {
+            String spaceId = attribute(request.element(), "space", WORD);
+            calls.catchUp().whenComplete((done, failure) -> {
+                LiveCall call = calls.inSpace(spaceId);
+                MeetingSpace space = spaces.find(spaceId);
+                if (failure != null) {
+                    refuse(request, failure);
+                } else if (call == null
+                        || space == null
+                        || !call.id().equals(request.element().attribute("call"))
+                        || !call.bridge().equals(domain)) {
+                    request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "the call has ended or moved"));
+                } else {
+                    request.answer(state(call, new AdmissionGrants(space, policy.get())));
+                }
+            });
+        });
+    }
+
+    private static Element state(LiveCall call, AdmissionGrants grants) {
+        MeetingSpace space = grants.space();
+        boolean byCallId = grants.guestByCallId() != null && space.get(MeetingSpaceField.CALL_ID) != null;
+        Element.Builder claim = claim(call, grants)
+                .child(Element.of("invitation", CallProtocol.NAMESPACE)
+                        .attribute("name", space.displayName())
+                        .attribute("path", grants.link() == null ? null : space.linkPath())
+                        .attribute("call", byCallId ? space.get(MeetingSpaceField.CALL_ID) : null)
+                        .attribute("passcode", byCallId ? space.get(MeetingSpaceField.PASSCODE) : null)
+                        .build());
+        for (Seat seat : Objects.requireNonNullElse(call.seating().seats(), List.<Seat>of())) {
+            claim.child(seat.element(CallProtocol.NAMESPACE));
+        }
+        return Element.of("state", CallProtocol.NAMESPACE).child(claim.build()).build();
+    }
+
+    /** Records the participants and the seats of a call. */
+    void report(IqRequest request) {
+        fromBridge(request, domain -> {
+            Element report = request.element();
+            List<LiveCall.Member> members = new ArrayList<>();
+            for (Element member : children(report, "member", LiveCall.MAX_MEMBERS + 1)) {
+                members.add(new LiveCall.Member(
+                        attribute(member, "account", TEXT),
+                        attribute(member, "name", TEXT),
+                        "true".equals(member.attribute("owner"))));
+            }
+            Element list = report.child("seats", CallProtocol.NAMESPACE);
+            List<Seat> seats = list == null
+                    ? null
+                    : children(list, "seat", Seat.MAX_PER_CALL).stream()
+                            .map(Seat::of)
+                            .toList();
+            int waiting = list == null ? 0 : Integer.parseInt(attribute(list, "waiting", COUNT));
+            update(
+                    request,
+                    domain,
+                    call -> call.withMembers(members, timers.now())
+                            .withSeating(call.seating().withSeats(seats, waiting), timers.now()));
+        });
+    }
+
+    /** Records that a moderator has switched the lock or the waiting room of a call, or has removed an account from it. */
+    void moderate(IqRequest request) {
+        fromBridge(request, domain -> {
+            Element element = request.element();
+            if (element.attribute("remove") != null) {
+                String account = attribute(element, "remove", TEXT);
+                update(request, domain, call -> call.withRemoved(account));
+            } else if (element.attribute("waiting-room") != null) {
+                boolean on = attribute(element, "waiting-room", WORD).equals("true");
+                MeetingSpaceStore.requireUpgradedCluster(cluster.level(), "a waiting room");
+                update(request, domain, call -> call.withSeating(call.seating().withWaitingRoom(on), timers.now()));
+            } else {
+                boolean locked = attribute(element, "locked", WORD).equals("true");
+                update(request, domain, call -> call.withLocked(locked));
+            }
+        });
+    }
+
+    private void update(IqRequest request, String domain, UnaryOperator<LiveCall> change) {
+        LiveCall call = calls.inSpace(attribute(request.element(), "space", WORD));
+        if (call == null || !call.id().equals(request.element().attribute("call"))) {
+            request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "the call has ended"));
+            return;
+        }
+        calls.update(call, current -> {
+                    if (!current.bridge().equals(domain)) {
+                        throw new MeetingSpaceException(ErrorCategory.MISSING, "another call bridge hosts the call");
+                    }
+                    return change.apply(current);
+                })
+                .whenComplete((done, failure) -> {
+                    if (failure == null) {
+                        request.answer();
+                    } else {
+                        refuse(request, failure);
+                    }
+                });
+    }
+
+    private static void refuse(IqRequest request, Throwable failure) {
+        Throwable cause = FailureCauses.cause(failure);
+        boolean missing = cause instanceof MeetingSpaceException refused && refused.category() == ErrorCategory.MISSING;
+        request.refuse(StanzaError.of(
+                missing ? Condition.ITEM_NOT_FOUND : Condition.RESOURCE_CONSTRAINT, FailureCauses.describe(cause)));
+    }
+
+    /**
+     * Calls {@code handler} with the domain of the call bridge that sent the request. Refuses the request if the sender
+     * is not a call bridge, or if the handler finds it malformed.
+     */
+    private void fromBridge(IqRequest request, Consumer<String> handler) {
+        if (!(request.iq().from() instanceof DomainJid from) || !components.isComponent(from.domain())) {
+            request.refuse(StanzaError.of(Condition.FORBIDDEN, "only a call bridge may send this request"));
+            return;
+        }
+        try {
+            handler.accept(from.domain());
+        } catch (MeetingSpaceException | IllegalArgumentException malformed) {
+            request.refuse(StanzaError.of(Condition.BAD_REQUEST, String.valueOf(malformed.getMessage())));
+        }
+    }
+
+    private static String attribute(Element element, String name, Pattern format) {
+        @Nullable String value = element.attribute(name);
+        if (value == null || !format.matcher(value).matches()) {
+            throw new MeetingSpaceException(
+                    ErrorCategory.INVALID, "the attribute '" + name + "' is missing or invalid");
+        }
+        return value;
+    }
+
+    private static List<Element> children(Element element, String name, int max) {
+        List<Element> children = element.children().stream()
+                .filter(child -> child.is(name, CallProtocol.NAMESPACE))
+                .toList();
+        if (children.size() > max) {
+            throw new MeetingSpaceException(ErrorCategory.INVALID, "the request has more than " + max + " children");
+        }
+        return children;
+    }
+}

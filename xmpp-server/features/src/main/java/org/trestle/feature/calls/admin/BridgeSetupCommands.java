@@ -1,0 +1,203 @@
+package org.trestle.feature.calls.admin;
+
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.auth.callbridge.CallBridge;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.feature.calls.live.AvailableCallBridge;
+import org.trestle.feature.calls.live.LiveCall;
+import org.trestle.feature.domains.DomainArguments;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.Confirmation;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.DiagnosticFinding;
+import org.trestle.runtime.console.OutputFields;
+import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.shell.AtomicFileOutputStream;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** The {@code bridge} commands, which configure the packaged call bridge and show the bridges that host spaces. */
+public final class BridgeSetupCommands implements Subsystem {
+    private static final String FILE_NAME = "bridge.conf";
+    private static final String SETUP =
+            "run \"bridge init\", then start the bridge with: systemctl enable --now trestle-bridge";
+
+    static final String NO_BRIDGE = "nobody can join a space, because no call bridge that hosts spaces is connected";
+    static final String NO_BRIDGE_REMEDY =
+            "if a bridge is configured, read its log with: journalctl -u trestle-bridge; otherwise " + SETUP;
+
+    /**
+     * The dependencies of the commands.
+     *
+     * @param data this node's data directory
+     */
+    public record Parts(
+            MeetingSpaceAndCallStores services, CallBridges callBridges, Path data, BridgeConfigWriter writer) {}
+
+    private record HostView(AvailableCallBridge host, List<LiveCall> calls) {}
+
+    private static final OutputFields<List<HostView>> STATUS = OutputFields.blocks(
+            "bridges",
+            OutputFields.<HostView>of()
+                    .with(
+                            "Call bridge",
+                            "bridge",
+                            OutputSchema.TEXT,
+                            view -> view.host().domain())
+                    .with(
+                            "Media",
+                            "media",
+                            OutputSchema.TEXT,
+                            view -> view.host().media())
+                    .with(
+                            "Largest call",
+                            "capacity",
+                            OutputSchema.NUMBER,
+                            view -> view.host().capacity())
+                    .with(
+                            "Calls",
+                            "calls",
+                            OutputSchema.NUMBER,
+                            view -> view.calls().size())
+                    .with(
+                            "Participants",
+                            "participants",
+                            OutputSchema.NUMBER,
+                            view -> view.calls().stream()
+                                    .mapToInt(call -> call.members().size())
+                                    .sum()),
+            "no call bridge that hosts spaces is connected; " + SETUP);
+
+    private final Parts parts;
+    private final MeetingSpaceAndCallStores services;
+
+    public BridgeSetupCommands(Parts parts) {
+        this.parts = parts;
+        this.services = parts.services();
+    }
+
+    @Override
+    public String name() {
+        return "packaged call bridge";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<BridgeSetupCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.change(
+                        "bridge init",
+                        "[<name>] [--output PATH] [--force]",
+                        "adds a call bridge for spaces and writes its configuration, for this host unless --output is given",
+                        BridgeSetupCommands::init),
+                CommandDefinition.readOnly(
+                        "bridge status",
+                        "",
+                        "lists the connected call bridges that host spaces",
+                        STATUS,
+                        BridgeSetupCommands::status));
+    }
+
+    @Override
+    public List<DiagnosticFinding> findings() {
+        if (!services.cluster().serving()
+                || !services.calls().hosts().available().isEmpty()
+                || services.spaces().isEmpty()) {
+            return List.of();
+        }
+        return List.of(new DiagnosticFinding(DiagnosticFinding.Layer.SERVICE, Set.of(), NO_BRIDGE, NO_BRIDGE_REMEDY));
+    }
+
+    private List<HostView> status(ConsoleRequest request) {
+        ReadBarrier.await(services.cluster(), request);
+        List<LiveCall> calls = services.calls().list();
+        return services.calls().hosts().available().stream()
+                .map(host -> new HostView(
+                        host,
+                        calls.stream()
+                                .filter(call -> call.bridge().equals(host.domain()))
+                                .toList()))
+                .toList();
+    }
+
+    private Confirmation init(ConsoleRequest request) throws ConsoleException, IOException {
+        ClusterWideSettingsStore settings =
+                new ClusterWideSettingsStore(services.cluster().tables());
+        String domain = settings.domain();
+        if (domain == null) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT, "the server has no domain; set one with \"xmpp domain <domain>\" first");
+        }
+        String given = request.argumentOrNull(0);
+        String output = request.option("--output");
+        if (given == null && output != null) {
+            throw new ConsoleException(
+                    "a bridge on another host needs a name of its own, as in \"bridge init bridge2 --output bridge.conf\"");
+        }
+        String name = given != null ? given : defaultName(services.cluster().self());
+        AtomicFileOutputStream file = output == null ? null : request.terminal().create(output, request.has("--force"));
+        CallBridge bridge = parts.callBridges().find(name);
+        if (bridge == null) {
+            DomainArguments.checkAddressIsFree(services.cluster(), settings, name);
+            bridge = Await.appliedEverywhere(
+                    services.cluster(), parts.callBridges().add(name));
+        }
+        byte[] text = parts.writer().text(bridge, domain, file == null, request).getBytes(StandardCharsets.UTF_8);
+        String written = "the configuration of the call bridge " + bridge.name() + "." + domain + " is in ";
+        if (file != null) {
+            file.write(text, 0, text.length);
+            return Confirmation.of(
+                    written + file.finish(),
+                    "install it on the bridge's host as /var/lib/trestle/bridge.conf, readable only by the user trestle");
+        }
+        Path path = parts.data().resolve(FILE_NAME);
+        String earlier = configuredDomain(path);
+        DurableFiles.write(path, text);
+        if (earlier != null && earlier.endsWith("." + domain) && !earlier.equals(bridge.name() + "." + domain)) {
+            request.progress("this host's bridge was named " + earlier + "; after the restart, remove that name with "
+                    + "\"xmpp callbridge del " + earlier.substring(0, earlier.indexOf('.')) + "\"");
+        }
+        return Confirmation.of(
+                written + path,
+                earlier == null
+                        ? "start the bridge with: systemctl enable --now trestle-bridge"
+                        : "a running bridge keeps its old configuration until: systemctl restart trestle-bridge");
+    }
+
+    /** Returns the domain in an existing configuration of the bridge, or null if there is no usable one. */
+    private static @Nullable String configuredDomain(Path path) {
+        try {
+            return ConfigFactory.parseFile(path.toFile()).getString("trestle.bridge.domain");
+        } catch (ConfigException missing) {
+            return null;
+        }
+    }
+
+    /**
+     * Returns the default name of this node's call bridge, which is derived from a hash of the node ID. The name must
+     * differ between nodes, because among connections with the same name only the newest receives stanzas. It must not
+     * reveal the host name, because guests see it in the JID of a call.
+     */
+    private static String defaultName(NodeId node) {
+        UUID hash = UUID.nameUUIDFromBytes(node.value().getBytes(StandardCharsets.UTF_8));
+        return "bridge-" + hash.toString().substring(0, 8);
+    }
+}

@@ -1,0 +1,123 @@
+package org.trestle.feature.calls.admin;
+
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
+import java.security.cert.X509Certificate;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.NodeHooks;
+import org.trestle.admin.web.pages.BrowserFailoverHosts;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.pki.CertificateFingerprint;
+import org.trestle.cluster.time.Timers;
+import org.trestle.feature.calls.CallsFeature;
+import org.trestle.feature.calls.join.CallLocator;
+import org.trestle.feature.calls.join.JoinPageSettings;
+import org.trestle.feature.calls.join.JoinRoute;
+import org.trestle.feature.calls.live.CallAdmission;
+import org.trestle.feature.calls.live.RevokedGuestCleaner;
+import org.trestle.feature.calls.quality.CallQualityFeature;
+import org.trestle.feature.calls.space.GuestPolicyStore;
+import org.trestle.runtime.config.NodeConfig;
+
+/** Registers spaces, the calls in them and the join page with the node. */
+public final class CallsCapability {
+    public static final Capability DECLARATION = Capability.builder()
+            .feature(CallsFeature::new)
+            .feature(CallQualityFeature::new)
+            .commands(MeetingSpaceCommands::definitions)
+            .commands(JoinPageCommands::definitions)
+            .commands(LiveCallCommands::definitions)
+            .commands(CallQualityCommands::definitions)
+            .commands(BridgeSetupCommands::definitions)
+            .table("spaces", CONFIGURATION)
+            .table("space-addresses", CONFIGURATION)
+            .table("guest-policy", CONFIGURATION)
+            .table("join-page-images", CONFIGURATION)
+            .table("of-account.guest-admission", LIVE_STATE)
+            .table("of-account.newest-space", LIVE_STATE)
+            .table("space-hosts", LIVE_STATE)
+            .table("calls", LIVE_STATE)
+            .metric("calls.bridges", "Connected call bridges that host spaces, in the whole cluster.")
+            .metric("calls.live", "Live calls in spaces, in the whole cluster.")
+            .metric("calls.participants", "Participants of the live calls in spaces, in the whole cluster.")
+            .alarmCheckedByDoctor(
+                    MeetingSpaceAlarms.SPACES_UNAVAILABLE,
+                    "Spaces exist, but no call bridge that hosts spaces has been connected for 30 s.")
+            .build();
+
+    private CallsCapability() {}
+
+    /**
+     * What calls need besides the context.
+     *
+     * @param bridges the call bridges that are connected to this node
+     * @param otherNodes the hosts to which the join page fails over
+     * @param certificate supplies this node's certificate, which the configuration of a new call bridge pins
+     * @param cleanup deletes the accounts of revoked guests
+     */
+    public record Dependencies(
+            CallLocator.LocalBridges bridges,
+            BrowserFailoverHosts otherNodes,
+            Supplier<X509Certificate> certificate,
+            Executor cleanup) {}
+
+    public static void install(NodeContext node, Dependencies uses) {
+        Cluster cluster = node.cluster();
+        Timers timers = node.timers();
+        MeetingSpaceAndCallStores stores = stores(node);
+
+        NodeHooks hooks = node.hooks();
+        hooks.add(new MeetingSpaceCommands(stores));
+        hooks.add(new JoinPageCommands(stores));
+        hooks.add(new LiveCallCommands(stores));
+        hooks.add(new CallQualityCommands(stores));
+        hooks.add(new BridgeSetupCommands(new BridgeSetupCommands.Parts(
+                stores, node.callBridges(), node.config().data(), bridgeConfigWriter(node, uses.certificate()))));
+        hooks.addRoute(joinRoute(node, uses.bridges(), uses.otherNodes()));
+        hooks.addAlarms(new MeetingSpaceAlarms(cluster, timers::now, node.random(), node.metrics()));
+        hooks.closeWithNode(
+                "cleanup of revoked guests",
+                new RevokedGuestCleaner(cluster, node.accounts(), timers, uses.cleanup(), node.metrics()));
+    }
+
+    /** Returns the stores of spaces and calls, which {@code /api/v1} uses too. */
+    public static MeetingSpaceAndCallStores stores(NodeContext node) {
+        return MeetingSpaceAndCallStores.of(node.cluster(), node.timers()::now, node.random(), node.origin()::outside);
+    }
+
+    /** Returns the URL that an operator has set for guests, or null. */
+    public static @Nullable String guestUrl(NodeContext node) {
+        return new GuestPolicyStore(node.cluster().tables()).get().url();
+    }
+
+    private static BridgeConfigWriter bridgeConfigWriter(NodeContext node, Supplier<X509Certificate> certificate) {
+        NodeConfig.Listen listen = node.config().listen();
+        return new BridgeConfigWriter(
+                node.cluster(),
+                new NodeAddress(listen.address(), listen.component()),
+                () -> CompletableFuture.supplyAsync(
+                        () -> CertificateFingerprint.of(certificate.get()), node.localSettings()::submit));
+    }
+
+    private static JoinRoute joinRoute(
+            NodeContext node, CallLocator.LocalBridges bridges, BrowserFailoverHosts otherNodes) {
+        Cluster cluster = node.cluster();
+        Timers timers = node.timers();
+        return new JoinRoute(
+                new CallLocator(cluster.rpc(), cluster::status, bridges),
+                new CallAdmission(cluster, node.callBridges(), timers::now, node.random()),
+                new JoinPageSettings(cluster.tables(), node.origin()::named),
+                node::primaryDomain,
+                node.accounts(),
+                otherNodes,
+                timers::now,
+                timers::nanos);
+    }
+}

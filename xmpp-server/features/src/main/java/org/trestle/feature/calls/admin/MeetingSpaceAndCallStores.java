@@ -1,0 +1,78 @@
+package org.trestle.feature.calls.admin;
+
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.feature.calls.live.LiveCallStore;
+import org.trestle.feature.calls.space.GuestPolicyStore;
+import org.trestle.feature.calls.space.MeetingSpace;
+import org.trestle.feature.calls.space.MeetingSpaceException;
+import org.trestle.feature.calls.space.MeetingSpaceField;
+import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** The stores behind the commands and the HTTP APIs for spaces and calls. Thread-safe. */
+public record MeetingSpaceAndCallStores(
+        Cluster cluster,
+        MeetingSpaceStore spaces,
+        LiveCallStore calls,
+        GuestPolicyStore policy,
+        GuestJoinLinkBuilder links,
+        InstantSource clock) {
+
+    /**
+     * Creates the stores for a cluster.
+     *
+     * @param defaultOrigin supplies the origin (scheme, host and port) of join links when the guest policy has no URL;
+     *     see {@link GuestJoinLinkBuilder}
+     */
+    public static MeetingSpaceAndCallStores of(
+            Cluster cluster, InstantSource clock, SecureRandom random, Supplier<@Nullable String> defaultOrigin) {
+        GuestPolicyStore policy = new GuestPolicyStore(cluster.tables());
+        return new MeetingSpaceAndCallStores(
+                cluster,
+                new MeetingSpaceStore(cluster.tables(), random),
+                new LiveCallStore(cluster, clock, random),
+                policy,
+                new GuestJoinLinkBuilder(policy, defaultOrigin),
+                clock);
+    }
+
+    /** Refuses a setting that a node of an earlier release would ignore. */
+    void requireUpgradedCluster(String setting) throws ConsoleException {
+        try {
+            MeetingSpaceStore.requireUpgradedCluster(cluster.level(), setting);
+        } catch (MeetingSpaceException refused) {
+            throw new ConsoleException(refused.category(), String.valueOf(refused.getMessage()));
+        }
+    }
+
+    /** Returns the one space that an operator's argument identifies by its ID, call ID, URI or name. */
+    public MeetingSpace resolve(String typed) throws ConsoleException {
+        MeetingSpace space = spaces.find(typed);
+        space = space != null ? space : spaces.findByCallId(typed);
+        if (space != null) {
+            return space;
+        }
+        MeetingSpace withUri = spaces.findByUri(typed);
+        List<MeetingSpace> matches = spaces.list().stream()
+                .filter(each ->
+                        each.equals(withUri) || typed.strip().equalsIgnoreCase(each.get(MeetingSpaceField.NAME)))
+                .toList();
+        if (matches.isEmpty()) {
+            throw new ConsoleException(
+                    ErrorCategory.MISSING,
+                    "no space has the name, call ID or URI " + typed + "; \"space list\" shows all spaces");
+        }
+        if (matches.size() > 1) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    matches.size() + " spaces are named " + typed + "; use the call ID from \"space list\"");
+        }
+        return matches.get(0);
+    }
+}

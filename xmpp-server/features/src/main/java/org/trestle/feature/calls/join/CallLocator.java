@@ -1,0 +1,103 @@
+package org.trestle.feature.calls.join;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.NodeRpc;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.xml.Element;
+import org.trestle.runtime.query.StringRowJsonCodec;
+
+/** Finds the call bridge that hosts a call. Each node queries the bridges that are connected to it. Thread-safe. */
+public final class CallLocator {
+    private static final String SUBJECT = "calls";
+
+    private final NodeRpc rpc;
+    private final Supplier<ClusterStatus> status;
+    private final LocalBridges localBridges;
+
+    /**
+     * The call bridges connected to this node.
+     *
+     * @param connected supplies their domains
+     * @param ask sends an IQ request from the server to one of them
+     */
+    public record LocalBridges(
+            Supplier<List<DomainJid>> connected, BiFunction<DomainJid, Element, CompletionStage<Iq>> ask) {}
+
+    public CallLocator(NodeRpc rpc, Supplier<ClusterStatus> status, LocalBridges localBridges) {
+        this.rpc = rpc;
+        this.status = status;
+        this.localBridges = localBridges;
+        rpc.register(
+                SUBJECT,
+                question -> queryLocalBridges(CallLookupRequest.of(
+                                StringRowJsonCodec.decode(question).get(0)))
+                        .thenApply(answers -> StringRowJsonCodec.encode(
+                                answers.stream().map(CallLookupResponse::row).toList())));
+    }
+
+    /**
+     * Asks the call bridges on all nodes about a call, and returns their responses with the most favorable first. The
+     * stage never fails: a missing response is included as {@code SILENT}.
+     */
+    CompletionStage<List<CallLookupResponse>> ask(CallLookupRequest question) {
+        byte[] payload = StringRowJsonCodec.encode(List.of(question.row()));
+        List<CompletionStage<List<CallLookupResponse>>> nodes = new ArrayList<>();
+        ClusterStatus now = status.get();
+        for (Peer node : now.peers()) {
+            if (!node.up()) {
+                // Skip a node that is down; its call bridges reconnect to another node and are asked there.
+                continue;
+            }
+            nodes.add(
+                    node.id().equals(now.self())
+                            ? queryLocalBridges(question)
+                            : rpc.call(node.id(), SUBJECT, payload)
+                                    .thenApply(rows -> StringRowJsonCodec.decode(rows).stream()
+                                            .map(CallLookupResponse::of)
+                                            .toList())
+                                    .exceptionally(silent ->
+                                            List.of(CallLookupResponse.noResponse(node.name(), describe(silent)))));
+        }
+        return all(nodes)
+                .thenApply(answers -> answers.stream()
+                        .flatMap(List::stream)
+                        .sorted(Comparator.comparing(CallLookupResponse::kind))
+                        .toList());
+    }
+
+    private CompletionStage<List<CallLookupResponse>> queryLocalBridges(CallLookupRequest question) {
+        return all(localBridges.connected().get().stream()
+                .map(bridge -> localBridges
+                        .ask()
+                        .apply(bridge, question.element(bridge))
+                        .thenApply(answer -> CallLookupResponse.of(bridge, answer))
+                        .exceptionally(silent -> CallLookupResponse.noResponse(bridge.domain(), describe(silent))))
+                .toList());
+    }
+
+    private static String describe(Throwable failure) {
+        Throwable cause = failure.getCause() == null ? failure : failure.getCause();
+        return cause.getMessage() == null ? cause.toString() : cause.getMessage();
+    }
+
+    private static <T> CompletionStage<List<T>> all(List<CompletionStage<T>> stages) {
+        CompletionStage<List<T>> all = CompletableFuture.completedFuture(List.of());
+        for (CompletionStage<T> stage : stages) {
+            all = all.thenCombine(stage, (before, one) -> {
+                List<T> more = new ArrayList<>(before);
+                more.add(one);
+                return more;
+            });
+        }
+        return all;
+    }
+}

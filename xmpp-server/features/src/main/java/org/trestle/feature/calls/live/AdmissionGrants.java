@@ -1,0 +1,62 @@
+package org.trestle.feature.calls.live;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.keys.Hmac;
+import org.trestle.feature.calls.space.GuestPolicy;
+import org.trestle.feature.calls.space.MeetingSpace;
+import org.trestle.feature.calls.space.MeetingSpaceField;
+
+/**
+ * The ways into a space that are open now. A <i>grant</i> is a fingerprint of one way and of its credential. Tickets,
+ * seats and guest accounts record the grant from which they came, and end when the space no longer has that grant. Each
+ * method returns null if its way is closed.
+ */
+public record AdmissionGrants(MeetingSpace space, GuestPolicy policy) {
+    private static final int FINGERPRINT_BYTES = 8;
+
+    public @Nullable String owner() {
+        String owner = space.get(MeetingSpaceField.OWNER_JID);
+        return owner == null ? null : fingerprint("owner", owner);
+    }
+
+    public @Nullable String link() {
+        return space.admitsNonMembers() && policy.allowWeblinkAccess()
+                ? fingerprint("link", String.valueOf(space.get(MeetingSpaceField.SECRET)))
+                : null;
+    }
+
+    /** Returns the grant of a signed-in user who enters the call ID and the passcode. */
+    public @Nullable String userByCallId() {
+        return byCallId("user");
+    }
+
+    /** Returns the grant of a guest who enters the call ID and the passcode. */
+    public @Nullable String guestByCallId() {
+        return policy.allowsIdEntry() && policy.resolveCoSpaceCallIds() ? byCallId("guest") : null;
+    }
+
+    public List<String> all() {
+        return Stream.of(owner(), link(), userByCallId(), guestByCallId())
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    private @Nullable String byCallId(String way) {
+        String passcode = Objects.requireNonNullElse(space.get(MeetingSpaceField.PASSCODE), "");
+        return space.admitsNonMembers() ? fingerprint(way, space.joinId() + "\0" + passcode) : null;
+    }
+
+    private String fingerprint(String way, String credential) {
+        byte[] mac = Hmac.of(
+                "HmacSHA256",
+                space.id().getBytes(StandardCharsets.UTF_8),
+                (way + "\0" + credential).getBytes(StandardCharsets.UTF_8));
+        return HexFormat.of().formatHex(Arrays.copyOf(mac, FINGERPRINT_BYTES));
+    }
+}

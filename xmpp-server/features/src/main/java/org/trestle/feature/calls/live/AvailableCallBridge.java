@@ -1,0 +1,37 @@
+package org.trestle.feature.calls.live;
+
+import org.trestle.cluster.api.VersionedEncoding;
+
+/**
+ * A call bridge that has offered to host spaces.
+ *
+ * @param domain the component's domain
+ * @param instance a random name of the running process; tickets are valid for this process only
+ * @param node the ID of the node that receives the bridge's heartbeats
+ * @param media the media mode, such as {@code mesh}
+ * @param capacity the maximum number of participants in one call
+ */
+public record AvailableCallBridge(String domain, String instance, String node, String media, int capacity) {
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
+
+    /** Returns the name of the call bridge, which is the first label of its domain. */
+    public String name() {
+        return domain.substring(0, domain.indexOf('.'));
+    }
+
+    byte[] encode() {
+        return FORMAT.write(out -> {
+            out.writeUTF(domain);
+            out.writeUTF(instance);
+            out.writeUTF(node);
+            out.writeUTF(media);
+            out.writeInt(capacity);
+        });
+    }
+
+    static AvailableCallBridge decode(byte[] row) {
+        return FORMAT.read(
+                row,
+                in -> new AvailableCallBridge(in.readUTF(), in.readUTF(), in.readUTF(), in.readUTF(), in.readInt()));
+    }
+}

@@ -1,0 +1,267 @@
+package org.trestle.feature.calls.live;
+
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.callbridge.CallBridge;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.feature.calls.live.AdmissionResult.Admitted;
+import org.trestle.feature.calls.live.AdmissionResult.Denied;
+import org.trestle.feature.calls.live.AdmissionResult.Reason;
+import org.trestle.feature.calls.space.GuestPolicy;
+import org.trestle.feature.calls.space.GuestPolicyStore;
+import org.trestle.feature.calls.space.MeetingSpace;
+import org.trestle.feature.calls.space.MeetingSpaceException;
+import org.trestle.feature.calls.space.MeetingSpaceField;
+import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.feature.calls.space.RandomIds;
+import org.trestle.protocol.call.AdmissionTicket;
+import org.trestle.protocol.call.AdmissionTicket.Kind;
+
+/**
+ * Decides who may join a space (a permanent call address), starts the space's call, and issues the signed ticket that
+ * the participant presents to the call bridge. Callers must apply the rate limits. The returned stages never fail; a
+ * failure is returned as a denial. Stateless and thread-safe.
+ */
+public final class CallAdmission {
+    private static final int NONCE_BYTES = 12;
+    private static final int NICKNAME_BYTES = 8;
+
+    private final Cluster cluster;
+    private final MeetingSpaceStore spaces;
+    private final GuestPolicyStore policy;
+    private final LiveCallStore calls;
+    private final CallBridges callBridges;
+    private final InstantSource clock;
+    private final SecureRandom random;
+
+    /**
+     * The credentials with which a guest or a user asks to join a call. A value that was not given is an empty string.
+     *
+     * @param id a call ID; a join link may contain the ID of the space instead
+     * @param secret the secret from a join link
+     */
+    public record JoinCredentials(String id, String passcode, String secret) {
+        /**
+         * Returns the key under which a guess at a passcode is counted, or null if these credentials guess none. The key is
+         * the call ID whether or not a space has it, so that the limit does not reveal which spaces exist.
+         */
+        public @Nullable String passcodeTarget() {
+            return passcode.isEmpty() ? null : MeetingSpaceField.CALL_ID.normalize(id);
+        }
+
+        @Override
+        public String toString() {
+            return "JoinCredentials[" + id + "]";
+        }
+    }
+
+    public CallAdmission(Cluster cluster, CallBridges callBridges, InstantSource clock, SecureRandom random) {
+        this.cluster = cluster;
+        this.spaces = new MeetingSpaceStore(cluster.tables(), random);
+        this.policy = new GuestPolicyStore(cluster.tables());
+        this.calls = new LiveCallStore(cluster, clock, random);
+        this.callBridges = callBridges;
+        this.clock = clock;
+        this.random = random;
+    }
+
+    public GuestPolicy policy() {
+        return policy.get();
+    }
+
+    /**
+     * Returns whether any space (permanent call address) exists. If one does, a request with a wrong call ID may be an
+     * attempt to guess a valid one.
+     */
+    public boolean hasSpaces() {
+        return !spaces.isEmpty();
+    }
+
+    /** Returns the space that a call ID or a join link names, or null. */
+    public @Nullable MeetingSpace find(JoinCredentials credentials) {
+        MeetingSpace space = spaces.findByCallId(credentials.id());
+        return space != null || credentials.secret().isEmpty() ? space : spaces.find(credentials.id());
+    }
+
+    /**
+     * Checks the credentials for a space. Returns null if they are accepted, and otherwise the reason for the refusal,
+     * which is meant for the log.
+     *
+     * @param user the bare JID of a user who has signed in, or null for a guest
+     */
+    public @Nullable String objection(MeetingSpace space, JoinCredentials credentials, @Nullable String user) {
+        if (user != null && space.isOwnedBy(user)) {
+            return null;
+        }
+        if (!space.admitsNonMembers()) {
+            return "the space admits only its owner";
+        }
+        GuestPolicy rules = policy.get();
+        if (!credentials.secret().isEmpty()) {
+            if (!rules.allowWeblinkAccess()) {
+                return "joining by link is turned off (\"space policy\")";
+            }
+            return space.matches(MeetingSpaceField.SECRET, credentials.secret())
+                    ? null
+                    : "the secret in the link is wrong or has been replaced";
+        }
+        if (user == null && !(rules.allowsIdEntry() && rules.resolveCoSpaceCallIds())) {
+            return "joining by call ID is turned off (\"space policy\")";
+        }
+        if (space.get(MeetingSpaceField.PASSCODE) == null
+                || space.matches(MeetingSpaceField.PASSCODE, credentials.passcode())) {
+            return null;
+        }
+        return "the passcode was " + (credentials.passcode().isEmpty() ? "missing" : "wrong");
+    }
+
+    /**
+     * Returns the {@link AdmissionGrants grant} that the credentials obtain. The caller must have checked them with
+     * {@link #objection}. If the policy has changed in between, the result is a grant that no space has.
+     */
+    public String grant(MeetingSpace space, JoinCredentials credentials, @Nullable String user) {
+        AdmissionGrants grants = new AdmissionGrants(space, policy.get());
+        String grant;
+        if (user != null && space.isOwnedBy(user)) {
+            grant = grants.owner();
+        } else if (!credentials.secret().isEmpty()) {
+            grant = grants.link();
+        } else {
+            grant = user == null ? grants.guestByCallId() : grants.userByCallId();
+        }
+        return Objects.requireNonNullElse(grant, "revoked");
+    }
+
+    /**
+     * Starts the space's call if necessary, and issues a ticket with which the account can enter it. An account that is
+     * admitted twice becomes two participants.
+     *
+     * @param grant the result of {@link #grant}
+     * @param network the guest's network, or the account of a user who has signed in
+     */
+    public CompletionStage<AdmissionResult> admit(MeetingSpace space, String account, String grant, String network) {
+        Applicant applicant = new Applicant(account, RandomIds.hex(random, NICKNAME_BYTES), grant, network);
+        return calls.start(space.id())
+                .thenApply(call ->
+                        issue(space, call, applicant, false, clock.instant().plus(AdmissionTicket.LIFETIME)))
+                .exceptionally(CallAdmission::denial);
+    }
+
+    /** Records the grant of a new guest account, so that the account ends when the grant is revoked. */
+    public CompletionStage<?> recordGuest(String guest, MeetingSpace space, String grant) {
+        if (cluster.level() < Cluster.LEVEL_VERIFIED_DATA) {
+            return CompletableFuture.completedFuture(null); // A member does not know the table yet.
+        }
+        return new GuestAdmissionStore(cluster.tables()).add(guest, new GuestAdmissionStore.Origin(space.id(), grant));
+    }
+
+    /** Returns whether a newcomer to the space would have to wait for a moderator. */
+    public boolean hasWaitingRoom(MeetingSpace space) {
+        LiveCall call = calls.inSpace(space.id());
+        return call == null ? space.hasWaitingRoom() : call.hasWaitingRoom(space);
+    }
+
+    /**
+     * Exchanges a ticket for a new one to the same call, which is valid at the call bridge that now hosts the call. The
+     * new ticket expires with the old one, unless the old one is a {@link Kind#RECEIPT}. No ticket is renewed after its
+     * grant has been revoked.
+     *
+     * @param account the bare JID of the authenticated requester
+     */
+    public CompletionStage<AdmissionResult> renew(String ticket, String account) {
+        AdmissionTicket old = AdmissionTicket.verify(ticket, this::secretOf);
+        if (old == null
+                || !old.account().equals(account)
+                || (old.kind() != Kind.RECEIPT && old.expires().isBefore(clock.instant()))) {
+            return CompletableFuture.completedFuture(new Denied(Reason.CREDENTIALS, "the ticket is not valid"));
+        }
+        MeetingSpace space = spaces.find(old.space());
+        LiveCall call = calls.inSpace(old.space());
+        if (space == null || call == null || !call.id().equals(old.call())) {
+            return CompletableFuture.completedFuture(new Denied(Reason.ENDED, "the call has ended"));
+        }
+        String grant = renewedGrant(space, old);
+        if (grant == null) {
+            return CompletableFuture.completedFuture(
+                    new Denied(Reason.CREDENTIALS, "the link, passcode or policy of the admission has changed"));
+        }
+        Applicant applicant = new Applicant(account, old.nickname(), grant, old.network());
+        boolean returning = old.kind() == Kind.RECEIPT || old.kind() == Kind.REENTRY;
+        Instant expires = old.kind() == Kind.RECEIPT ? clock.instant().plus(AdmissionTicket.LIFETIME) : old.expires();
+        return calls.ensureHosted(call)
+                .thenApply(hosted -> issue(space, hosted, applicant, returning, expires))
+                .exceptionally(CallAdmission::denial);
+    }
+
+    /** Returns the grant of the ticket that replaces {@code old}, or null if the admission has been revoked. */
+    private @Nullable String renewedGrant(MeetingSpace space, AdmissionTicket old) {
+        AdmissionGrants grants = new AdmissionGrants(space, policy.get());
+        if (space.isOwnedBy(old.account())) {
+            return grants.owner();
+        }
+        boolean valid =
+                old.grant().isEmpty() ? space.admitsNonMembers() : grants.all().contains(old.grant());
+        return valid ? old.grant() : null;
+    }
+
+    private record Applicant(String account, String nickname, String grant, String network) {}
+
+    /** Issues a ticket unless the bridge would certainly refuse it. The bridge, which knows the seats, has the last word. */
+    private AdmissionResult issue(
+            MeetingSpace space, LiveCall call, Applicant applicant, boolean returning, Instant expires) {
+        AvailableCallBridge host = calls.hosts().available(call.bridge());
+        String secret = host == null ? null : secretOf(host.name());
+        if (host == null || secret == null) {
+            return new Denied(Reason.UNAVAILABLE, "the call bridge " + call.bridge() + " has just disconnected");
+        }
+        String account = applicant.account();
+        boolean owner = space.isOwnedBy(account);
+        if (!owner && call.removed().contains(account)) {
+            return new Denied(Reason.REMOVED, "a moderator has removed " + account + " from the call");
+        }
+        boolean seated = returning && (call.seating().hasSeat(applicant.nickname()) || call.admitsReturnOf(account));
+        if (!owner && call.locked() && !seated) {
+            return new Denied(Reason.LOCKED, "the call is locked");
+        }
+        Kind kind = returning ? Kind.REENTRY : !owner && call.hasWaitingRoom(space) ? Kind.WAITING : Kind.ENTRY;
+        if (!owner && kind == Kind.ENTRY && call.members().size() >= host.capacity()) {
+            return new Denied(
+                    Reason.FULL, "the call is full; " + host.domain() + " hosts " + host.capacity() + " participants");
+        }
+        AdmissionTicket ticket = new AdmissionTicket(
+                kind,
+                space.id(),
+                call.id(),
+                host.name(),
+                host.instance(),
+                account,
+                applicant.nickname(),
+                owner,
+                expires,
+                RandomIds.hex(random, NONCE_BYTES),
+                applicant.grant(),
+                applicant.network());
+        return new Admitted(
+                call.jid(), space.displayName(), host.instance(), applicant.nickname(), ticket.sign(secret));
+    }
+
+    private @Nullable String secretOf(String name) {
+        CallBridge bridge = callBridges.find(name);
+        return bridge == null ? null : bridge.secret().reveal();
+    }
+
+    private static AdmissionResult denial(Throwable failure) {
+        boolean ended = FailureCauses.cause(failure) instanceof MeetingSpaceException refused
+                && refused.category() == ErrorCategory.MISSING;
+        return new Denied(
+                ended ? Reason.ENDED : Reason.UNAVAILABLE, FailureCauses.describe(FailureCauses.cause(failure)));
+    }
+}

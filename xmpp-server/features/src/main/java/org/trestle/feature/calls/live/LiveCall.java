@@ -1,0 +1,196 @@
+package org.trestle.feature.calls.live;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.feature.calls.space.MeetingSpace;
+
+/**
+ * The replicated record of the call that is running in a space. It also assigns the call to exactly one call bridge.
+ *
+ * @param id a UUID that stays the same when the call moves to another bridge
+ * @param space the ID of the space
+ * @param bridge the domain of the call bridge that hosts the call
+ * @param lastUsed when the participants last changed, or someone was admitted to the empty call
+ * @param locked whether only the owner and the accounts in {@code presentAtLock} are admitted
+ * @param peak the highest number of simultaneous participants
+ * @param members the participants, as the bridge last reported them
+ * @param removed the accounts that the owner has removed, which are not admitted again; the oldest is first
+ * @param presentAtLock the accounts that were in the call when it was locked; empty if it is not locked.
+ *     {@code members} cannot serve this purpose, because it is incomplete while the participants rejoin after a
+ *     failure.
+ * @param seating the admissions, which follow the other fields in the encoding so that earlier releases ignore them
+ */
+public record LiveCall(
+        String id,
+        String space,
+        String bridge,
+        Instant started,
+        Instant lastUsed,
+        boolean locked,
+        int peak,
+        List<Member> members,
+        List<String> removed,
+        List<String> presentAtLock,
+        Seating seating) {
+    /** The highest capacity that a bridge may announce. The owner can enter a full call as one more participant. */
+    public static final int MAX_MEMBERS = 100;
+
+    private static final int MAX_REMOVED = 100;
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
+
+    /**
+     * A participant.
+     *
+     * @param account the bare JID
+     * @param name the display name that the participant chose
+     */
+    public record Member(String account, String name, boolean owner) {}
+
+    public LiveCall {
+        members = List.copyOf(members);
+        removed = List.copyOf(removed);
+        presentAtLock = List.copyOf(presentAtLock);
+    }
+
+    /** Returns the JID at which the participants reach the call. */
+    public String jid() {
+        return id + "@" + bridge;
+    }
+
+    public boolean hasMember(String account) {
+        return members.stream().anyMatch(member -> member.account().equals(account));
+    }
+
+    public LiveCall withLocked(boolean value) {
+        if (value == locked) {
+            return this;
+        }
+        List<String> present = value ? withAccountsOf(members) : List.of();
+        return new LiveCall(id, space, bridge, started, lastUsed, value, peak, members, removed, present, seating);
+    }
+
+    /**
+     * Returns whether a former participant may rejoin: either the call is not locked, or the account was in the call
+     * when it was locked.
+     */
+    public boolean admitsReturnOf(String account) {
+        return !locked || presentAtLock.contains(account);
+    }
+
+    private List<String> withAccountsOf(List<Member> present) {
+        return Stream.concat(presentAtLock.stream(), present.stream().map(Member::account))
+                .distinct()
+                .limit(MAX_MEMBERS + 1)
+                .toList();
+    }
+
+    public LiveCall withMembers(List<Member> value, Instant now) {
+        if (value.equals(members)) {
+            return this;
+        }
+        // If the call is locked, allow all participants in the bridge's report to rejoin later. This covers a
+        // participant who entered just before the call was locked, but was reported only afterwards.
+        List<String> present = locked ? withAccountsOf(value) : List.of();
+        return new LiveCall(
+                id,
+                space,
+                bridge,
+                started,
+                now,
+                locked,
+                Math.max(peak, value.size()),
+                value,
+                removed,
+                present,
+                seating);
+    }
+
+    public LiveCall withSeating(Seating value, Instant now) {
+        Instant used = value.waiting() == seating.waiting() ? lastUsed : now;
+        return new LiveCall(id, space, bridge, started, used, locked, peak, members, removed, presentAtLock, value);
+    }
+
+    /** Returns whether nobody is in the call or in its waiting room. */
+    public boolean isEmpty() {
+        return members.isEmpty() && seating.waiting() == 0;
+    }
+
+    /** Returns this call without anybody in it. The seats remain, so that their holders can return. */
+    public LiveCall emptied(Instant now) {
+        return withMembers(List.of(), now).withSeating(seating.withSeats(seating.seats(), 0), now);
+    }
+
+    /** Returns whether newcomers wait until a moderator admits them. */
+    public boolean hasWaitingRoom(MeetingSpace ownSpace) {
+        return Objects.requireNonNullElse(seating.waitingRoom(), ownSpace.hasWaitingRoom());
+    }
+
+    public LiveCall withRemoved(String account) {
+        if (removed.contains(account)) {
+            return this;
+        }
+        List<String> more = new ArrayList<>(removed.subList(removed.size() < MAX_REMOVED ? 0 : 1, removed.size()));
+        more.add(account);
+        return new LiveCall(id, space, bridge, started, lastUsed, locked, peak, members, more, presentAtLock, seating);
+    }
+
+    LiveCall hostedBy(String domain, Instant now) {
+        return new LiveCall(id, space, domain, started, now, locked, peak, members, removed, presentAtLock, seating);
+    }
+
+    byte[] encode() {
+        return FORMAT.write(out -> {
+            out.writeUTF(id);
+            out.writeUTF(space);
+            out.writeUTF(bridge);
+            out.writeLong(started.toEpochMilli());
+            out.writeLong(lastUsed.toEpochMilli());
+            out.writeBoolean(locked);
+            out.writeInt(peak);
+            out.writeInt(members.size());
+            for (Member member : members) {
+                out.writeUTF(member.account());
+                out.writeUTF(member.name());
+                out.writeBoolean(member.owner());
+            }
+            for (List<String> accounts : List.of(removed, presentAtLock)) {
+                out.writeInt(accounts.size());
+                for (String account : accounts) {
+                    out.writeUTF(account);
+                }
+            }
+            seating.write(out);
+        });
+    }
+
+    static LiveCall decode(byte[] row) {
+        return FORMAT.read(
+                row,
+                in -> new LiveCall(
+                        in.readUTF(),
+                        in.readUTF(),
+                        in.readUTF(),
+                        Instant.ofEpochMilli(in.readLong()),
+                        Instant.ofEpochMilli(in.readLong()),
+                        in.readBoolean(),
+                        in.readInt(),
+                        list(in, each -> new Member(each.readUTF(), each.readUTF(), each.readBoolean())),
+                        list(in, each -> each.readUTF()),
+                        list(in, each -> each.readUTF()),
+                        in.available() == 0 ? Seating.UNKNOWN : Seating.read(in)));
+    }
+
+    static <T> List<T> list(DataInputStream in, VersionedEncoding.Reader<T> element) throws IOException {
+        List<T> all = new ArrayList<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            all.add(element.read(in));
+        }
+        return all;
+    }
+}

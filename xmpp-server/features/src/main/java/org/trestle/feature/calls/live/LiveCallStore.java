@@ -1,0 +1,207 @@
+package org.trestle.feature.calls.live;
+
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.cluster.task.OptimisticUpdate.Plan;
+import org.trestle.feature.calls.space.MeetingSpaceException;
+import org.trestle.feature.calls.space.RandomIds;
+import org.trestle.protocol.call.CallProtocol;
+
+/**
+ * Stores the running calls, keyed by the ID of their space. Every write is a compare-and-set on the call's row, so a
+ * space has at most one call and that call has one hosting bridge. A bridge learns of changes at its next heartbeat.
+ * The returned stages fail with {@link MeetingSpaceException} or with the failure of the commit. Stateless and thread-safe.
+ */
+public final class LiveCallStore {
+    /** A call ends when it has had no participants for this long. */
+    public static final Duration EMPTY_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final String TABLE = "calls";
+
+    /**
+     * Admitting someone to an empty call restarts its {@link #EMPTY_TIMEOUT}. To limit the number of commits, this
+     * happens at most once per this interval.
+     */
+    private static final Duration TOUCH_INTERVAL = Duration.ofSeconds(5);
+
+    private final Tables tables;
+    private final AvailableCallBridgeStore hosts;
+    private final InstantSource clock;
+    private final SecureRandom random;
+
+    public LiveCallStore(Cluster cluster, InstantSource clock, SecureRandom random) {
+        this.tables = cluster.tables();
+        this.hosts = new AvailableCallBridgeStore(cluster);
+        this.clock = clock;
+        this.random = random;
+    }
+
+    public AvailableCallBridgeStore hosts() {
+        return hosts;
+    }
+
+    /** Completes when this node has applied every change that was committed before this method was invoked. */
+    public CompletionStage<Void> catchUp() {
+        return tables.barrier();
+    }
+
+    /** Returns all calls; the oldest is first. */
+    public List<LiveCall> list() {
+        return tables.rows(TABLE).stream()
+                .map(row -> LiveCall.decode(row.value()))
+                .sorted(Comparator.comparing(LiveCall::started))
+                .toList();
+    }
+
+    /** Returns the call in the space with this ID, or null. */
+    public @Nullable LiveCall inSpace(String space) {
+        Row row = tables.get(TABLE, space);
+        return row == null ? null : LiveCall.decode(row.value());
+    }
+
+    /** Returns the call with this ID, or null. It scans all calls. */
+    public @Nullable LiveCall find(String id) {
+        return list().stream().filter(call -> call.id().equals(id)).findFirst().orElse(null);
+    }
+
+    /**
+     * Returns the call in a space, and starts it if there is none. A call whose bridge is lost moves to another bridge. Fails
+     * with {@link ErrorCategory#BUSY} if no bridge can host the call. The caller must have checked that the space exists.
+     */
+    public CompletionStage<LiveCall> start(String space) {
+        return write(space, call -> {
+                    Instant now = clock.instant();
+                    return call == null
+                            ? new LiveCall(
+                                    RandomIds.uuid(random),
+                                    space,
+                                    leastBusyHost(),
+                                    now,
+                                    now,
+                                    false,
+                                    0,
+                                    List.of(),
+                                    List.of(),
+                                    List.of(),
+                                    Seating.EMPTY)
+                            : hosted(call);
+                })
+                .thenApply(Objects::requireNonNull);
+    }
+
+    /**
+     * Moves the call to another bridge if its bridge is unavailable. Unlike {@link #start}, it never starts a new call,
+     * and fails with {@link ErrorCategory#MISSING} if this call has ended.
+     */
+    public CompletionStage<LiveCall> ensureHosted(LiveCall call) {
+        return update(call, this::hosted);
+    }
+
+    private LiveCall hosted(LiveCall call) {
+        Instant now = clock.instant();
+        if (hosts.available(call.bridge()) == null) {
+            return call.hostedBy(leastBusyHost(), now);
+        }
+        return call.isEmpty() && call.lastUsed().plus(TOUCH_INTERVAL).isBefore(now)
+                ? call.hostedBy(call.bridge(), now)
+                : call;
+    }
+
+    private String leastBusyHost() {
+        Map<String, Long> load =
+                list().stream().collect(Collectors.groupingBy(LiveCall::bridge, Collectors.counting()));
+        List<AvailableCallBridge> available = hosts.available();
+        return available.stream()
+                .map(AvailableCallBridge::domain)
+                .filter(domain -> load.getOrDefault(domain, 0L) < CallProtocol.MAX_CALLS_PER_BRIDGE)
+                .min(Comparator.comparing(domain -> load.getOrDefault(domain, 0L)))
+                .orElseThrow(() -> new MeetingSpaceException(
+                        ErrorCategory.BUSY,
+                        available.isEmpty()
+                                ? "no call bridge that hosts spaces is connected (\"bridge status\")"
+                                : "every call bridge has reached its limit of " + CallProtocol.MAX_CALLS_PER_BRIDGE
+                                        + " calls"));
+    }
+
+    public CompletionStage<LiveCall> lock(LiveCall call, boolean locked) {
+        return update(call, current -> current.withLocked(locked));
+    }
+
+    /** Applies a function to the current row of a call. Fails with {@link ErrorCategory#MISSING} if the call has ended. */
+    public CompletionStage<LiveCall> update(LiveCall call, UnaryOperator<LiveCall> change) {
+        return write(call.space(), current -> change.apply(same(call, current))).thenApply(Objects::requireNonNull);
+    }
+
+    /** Ends a call. Fails with {@link ErrorCategory#MISSING} if it has already ended. */
+    public CompletionStage<Void> end(LiveCall call) {
+        return endIf(call, current -> true);
+    }
+
+    /** Ends a call if it has been empty for {@link #EMPTY_TIMEOUT}. */
+    public CompletionStage<Void> endIfIdle(LiveCall call) {
+        return endIf(call, this::isIdle);
+    }
+
+    public boolean isIdle(LiveCall call) {
+        return call.isEmpty() && call.lastUsed().plus(EMPTY_TIMEOUT).isBefore(clock.instant());
+    }
+
+    private CompletionStage<Void> endIf(LiveCall call, Predicate<LiveCall> condition) {
+        return write(call.space(), current -> condition.test(same(call, current)) ? null : current)
+                .thenAccept(remaining -> {});
+    }
+
+    private static LiveCall same(LiveCall expected, @Nullable LiveCall current) {
+        if (current == null || !current.id().equals(expected.id())) {
+            throw new MeetingSpaceException(ErrorCategory.MISSING, "the call has ended");
+        }
+        return current;
+    }
+
+    /**
+     * Replaces the space's call with the result of {@code change}, and retries after a conflict. A null argument or
+     * result of {@code change} means that the space has no call.
+     */
+    private CompletionStage<@Nullable LiveCall> write(
+            String space, Function<@Nullable LiveCall, @Nullable LiveCall> change) {
+        return OptimisticUpdate.commit(
+                        tables::commit,
+                        () -> plan(space, change),
+                        () -> new MeetingSpaceException(
+                                ErrorCategory.BUSY, "the call was changed concurrently; try again"))
+                .thenApply(call -> call.orElse(null));
+    }
+
+    private Plan<Optional<LiveCall>> plan(String space, Function<@Nullable LiveCall, @Nullable LiveCall> change) {
+        Row row = tables.get(TABLE, space);
+        LiveCall before = row == null ? null : LiveCall.decode(row.value());
+        LiveCall after = change.apply(before);
+        if (Objects.equals(before, after)) {
+            return new Plan<>(null, Optional.ofNullable(after));
+        }
+        long version = row == null ? Change.ABSENT : row.version();
+        Change.Builder write = after == null
+                ? Change.of().delete(TABLE, space, version)
+                : Change.of().put(TABLE, space, after.encode(), version);
+        return new Plan<>(write.build(), Optional.ofNullable(after));
+    }
+}

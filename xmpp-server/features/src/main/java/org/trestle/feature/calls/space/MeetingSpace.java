@@ -1,0 +1,78 @@
+package org.trestle.feature.calls.space;
+
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A permanent address for calls, with the credentials that admit a guest.
+ *
+ * @param id a UUID that never changes
+ * @param values the fields that are set
+ */
+public record MeetingSpace(String id, Map<MeetingSpaceField, String> values) {
+    public MeetingSpace {
+        Map<MeetingSpaceField, String> ordered = new EnumMap<>(MeetingSpaceField.class);
+        ordered.putAll(values);
+        ordered.values().removeIf(String::isEmpty);
+        values = Collections.unmodifiableMap(ordered);
+    }
+
+    /** Returns the value of a field, or null if it is not set. */
+    public @Nullable String get(MeetingSpaceField field) {
+        return values.get(field);
+    }
+
+    /**
+     * Returns the name to display. If the space has no name, this is the first of its URI, its call ID and its UUID
+     * that is set.
+     */
+    public String displayName() {
+        return values.getOrDefault(MeetingSpaceField.NAME, values.getOrDefault(MeetingSpaceField.URI, joinId()));
+    }
+
+    /**
+     * Returns the identifier to put in the join link: the call ID if the space has one, and otherwise the space's UUID.
+     */
+    public String joinId() {
+        return values.getOrDefault(MeetingSpaceField.CALL_ID, id);
+    }
+
+    /** Returns whether anyone other than the owner may join. */
+    public boolean admitsNonMembers() {
+        return !"false".equals(get(MeetingSpaceField.NON_MEMBER_ACCESS));
+    }
+
+    public boolean hasWaitingRoom() {
+        return "true".equals(get(MeetingSpaceField.WAITING_ROOM));
+    }
+
+    /** Returns the join link without its origin. It contains the secret. */
+    public String linkPath() {
+        return "/join/" + joinId() + "?secret=" + get(MeetingSpaceField.SECRET);
+    }
+
+    public boolean isOwnedBy(String account) {
+        return account.equals(get(MeetingSpaceField.OWNER_JID));
+    }
+
+    /**
+     * Returns whether the field is set and equals the value that the user entered. The comparison takes constant time.
+     */
+    public boolean matches(MeetingSpaceField field, String typed) {
+        String value = get(field);
+        return value != null
+                && MessageDigest.isEqual(
+                        field.normalize(typed).getBytes(StandardCharsets.UTF_8),
+                        value.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Returns a description without the passcode and the link secret, so that they cannot reach a log. */
+    @Override
+    public String toString() {
+        return "Space[" + id + "]";
+    }
+}

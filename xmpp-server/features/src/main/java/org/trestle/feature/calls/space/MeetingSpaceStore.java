@@ -1,0 +1,350 @@
+package org.trestle.feature.calls.space;
+
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.cluster.task.OptimisticUpdate.Plan;
+
+/**
+ * Stores the spaces (permanent call addresses) of the cluster. Each call ID and URI has an index row that is written
+ * atomically with its space, so that two nodes cannot assign the same value to different spaces. The returned stages
+ * fail with {@link MeetingSpaceException} or with the failure of the commit. Stateless and thread-safe.
+ */
+public final class MeetingSpaceStore {
+    public static final int MAX_SPACES = 20_000;
+    static final String TABLE = "spaces";
+
+    private static final Logger log = LoggerFactory.getLogger(MeetingSpaceStore.class);
+    private static final String INDEX = "space-addresses";
+    private static final String USERS = "users";
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
+    private static final int SECRET_BYTES = 16;
+    private static final int CALL_ID_DIGITS = 9;
+
+    private final Tables tables;
+    private final SecureRandom random;
+
+    /**
+     * Selects the values that the store generates when it adds or updates a space: a call ID if the space has none, and
+     * a new secret for the join link.
+     */
+    public record Generate(boolean callIdIfMissing, boolean newSecret) {
+        public static final Generate NOTHING = new Generate(false, false);
+    }
+
+    /** A caller's own condition for a write. It runs for each attempt, and may add conditional rows to the change. */
+    interface Guard {
+        Guard NONE = (space, change) -> {};
+
+        /**
+         * @param space the space before the write
+         * @throws MeetingSpaceException to refuse the write
+         */
+        void check(MeetingSpace space, Change.Builder change);
+    }
+
+    public MeetingSpaceStore(Tables tables, SecureRandom random) {
+        this.tables = tables;
+        this.random = random;
+    }
+
+    /**
+     * Refuses a setting that a node of an earlier release would ignore.
+     *
+     * @param level the cluster's feature level
+     * @param setting names the setting in the error message
+     */
+    public static void requireUpgradedCluster(int level, String setting) {
+        if (level < Cluster.LEVEL_VERIFIED_DATA) {
+            throw new MeetingSpaceException(
+                    ErrorCategory.CONFLICT,
+                    setting + " needs this release on every node; finish the upgrade first (\"xmpp cluster status\")");
+        }
+    }
+
+    /** Returns all spaces, ordered by name. */
+    public List<MeetingSpace> list() {
+        return tables.rows(TABLE).stream()
+                .map(MeetingSpaceStore::decode)
+                .filter(Objects::nonNull)
+                .sorted(Comparator.comparing(MeetingSpace::displayName, String.CASE_INSENSITIVE_ORDER))
+                .toList();
+    }
+
+    /** Runs the listener on the apply thread after each change. It must not block. */
+    public ListenerRegistration onChanged(Runnable listener) {
+        return tables.watch(TABLE, (before, after) -> listener.run());
+    }
+
+    public boolean isEmpty() {
+        return tables.image().size(TABLE) == 0;
+    }
+
+    /** Returns the space with this ID, or null. */
+    public @Nullable MeetingSpace find(String id) {
+        return decode(tables.get(TABLE, id));
+    }
+
+    public @Nullable MeetingSpace findByCallId(String callId) {
+        return findIndexed(MeetingSpaceField.CALL_ID, callId);
+    }
+
+    /** Returns the space with this URI or secondary URI, or null. */
+    public @Nullable MeetingSpace findByUri(String uri) {
+        return findIndexed(MeetingSpaceField.URI, uri);
+    }
+
+    private @Nullable MeetingSpace findIndexed(MeetingSpaceField field, String typed) {
+        Row entry = tables.get(INDEX, indexKey(field, field.normalize(typed)));
+        return entry == null ? null : find(FORMAT.read(entry.value(), in -> in.readUTF()));
+    }
+
+    /** Adds a space. No field is mandatory, and a link secret is generated unless one is given. */
+    public CompletionStage<MeetingSpace> add(Map<MeetingSpaceField, String> values, Generate generate) {
+        return add(values, generate, Guard.NONE);
+    }
+
+    CompletionStage<MeetingSpace> add(Map<MeetingSpaceField, String> values, Generate generate, Guard guard) {
+        return update(() -> {
+            if (tables.image().size(TABLE) >= MAX_SPACES) {
+                throw new MeetingSpaceException(
+                        ErrorCategory.CONFLICT,
+                        "there are " + MAX_SPACES + " spaces, which is the limit; delete one first");
+            }
+            return write(new MeetingSpace(RandomIds.uuid(random), Map.of()), Change.ABSENT, values, generate, guard);
+        });
+    }
+
+    /** Updates a space. An empty value unsets a field, and fields that are not mentioned are unchanged. */
+    public CompletionStage<MeetingSpace> change(String id, Map<MeetingSpaceField, String> changes, Generate generate) {
+        return change(id, changes, generate, Guard.NONE);
+    }
+
+    CompletionStage<MeetingSpace> change(
+            String id, Map<MeetingSpaceField, String> changes, Generate generate, Guard guard) {
+        return update(() -> {
+            Row row = existing(id);
+            return write(readable(row), row.version(), changes, generate, guard);
+        });
+    }
+
+    /** Deletes a space. If a call is running in the space, the call ends at the next heartbeat of its call bridge. */
+    public CompletionStage<MeetingSpace> delete(String id) {
+        return delete(id, Guard.NONE);
+    }
+
+    CompletionStage<MeetingSpace> delete(String id, Guard guard) {
+        return update(() -> deletion(existing(id), guard));
+    }
+
+    private static Plan<MeetingSpace> deletion(Row row, Guard guard) {
+        MeetingSpace space = readable(row);
+        Change.Builder change = Change.of().delete(TABLE, space.id(), row.version());
+        guard.check(space, change);
+        indexKeys(space).keySet().forEach(key -> change.delete(INDEX, key));
+        return new Plan<>(change.build(), space);
+    }
+
+    /**
+     * Unsets the owner of each space whose owner is a deleted account, so that a later account with the same name does
+     * not inherit the space. A space that the account has created itself is deleted.
+     */
+    public CompletionStage<Void> removeOwners(Predicate<String> deleted) {
+        List<CompletableFuture<?>> changes = new ArrayList<>();
+        tables.batch(() -> {
+            for (MeetingSpace listed : list()) {
+                if (hasDeletedOwner(listed, deleted)) {
+                    changes.add(update(() -> {
+                                Row row = existing(listed.id());
+                                MeetingSpace space = readable(row);
+                                if (hasDeletedOwner(space, deleted) && space.get(MeetingSpaceField.PERSONAL) != null) {
+                                    return deletion(row, Guard.NONE);
+                                }
+                                Map<MeetingSpaceField, String> unset = hasDeletedOwner(space, deleted)
+                                        ? Map.of(MeetingSpaceField.OWNER_JID, "")
+                                        : Map.of();
+                                return write(space, row.version(), unset, Generate.NOTHING, Guard.NONE);
+                            })
+                            .toCompletableFuture());
+                }
+            }
+        });
+        return CompletableFuture.allOf(changes.toArray(CompletableFuture<?>[]::new));
+    }
+
+    private static boolean hasDeletedOwner(MeetingSpace space, Predicate<String> deleted) {
+        String owner = space.get(MeetingSpaceField.OWNER_JID);
+        return owner != null && deleted.test(owner);
+    }
+
+    private CompletionStage<MeetingSpace> update(OptimisticUpdate.Planner<MeetingSpace> planner) {
+        return OptimisticUpdate.commit(
+                tables::commit,
+                planner,
+                () -> new MeetingSpaceException(ErrorCategory.BUSY, "the space was changed concurrently; try again"));
+    }
+
+    private Plan<MeetingSpace> write(
+            MeetingSpace before, long version, Map<MeetingSpaceField, String> changes, Generate generate, Guard guard) {
+        Change.Builder change = Change.of();
+        guard.check(before, change);
+        Map<MeetingSpaceField, String> values = new EnumMap<>(MeetingSpaceField.class);
+        values.putAll(before.values());
+        changes.forEach((field, typed) -> values.put(field, field.validate(typed)));
+        values.values().removeIf(String::isEmpty);
+        String owner = values.get(MeetingSpaceField.OWNER_JID);
+        if (owner != null && changes.containsKey(MeetingSpaceField.OWNER_JID) && tables.get(USERS, owner) == null) {
+            throw new MeetingSpaceException(
+                    ErrorCategory.INVALID,
+                    MeetingSpaceField.OWNER_JID.apiName(),
+                    "the owner " + owner + " has no account; add it with \"xmpp user add " + owner + "\"");
+        }
+        if (owner == null
+                && changes.containsKey(MeetingSpaceField.WAITING_ROOM)
+                && "true".equals(values.get(MeetingSpaceField.WAITING_ROOM))) {
+            throw new MeetingSpaceException(
+                    ErrorCategory.INVALID,
+                    MeetingSpaceField.WAITING_ROOM.apiName(),
+                    "a waiting room needs an owner, who admits the guests; add --owner JID; nothing was changed");
+        }
+        if (!Objects.equals(owner, before.get(MeetingSpaceField.OWNER_JID)) && version != Change.ABSENT) {
+            values.remove(MeetingSpaceField.PERSONAL);
+        }
+        if (generate.callIdIfMissing()) {
+            values.computeIfAbsent(MeetingSpaceField.CALL_ID, field -> unusedCallId());
+        }
+        if (generate.newSecret() || !values.containsKey(MeetingSpaceField.SECRET)) {
+            byte[] secret = new byte[SECRET_BYTES];
+            random.nextBytes(secret);
+            values.put(
+                    MeetingSpaceField.SECRET,
+                    Base64.getUrlEncoder().withoutPadding().encodeToString(secret));
+        }
+        MeetingSpace after = new MeetingSpace(before.id(), values);
+        change.put(TABLE, after.id(), encode(after), version);
+        updateIndex(change, before, after);
+        return new Plan<>(change.build(), after);
+    }
+
+    private void updateIndex(Change.Builder change, MeetingSpace before, MeetingSpace after) {
+        Map<String, MeetingSpaceField> old = indexKeys(before);
+        Map<String, MeetingSpaceField> current = indexKeys(after);
+        old.keySet().stream().filter(key -> !current.containsKey(key)).forEach(key -> change.delete(INDEX, key));
+        current.forEach((key, field) -> {
+            if (old.containsKey(key)) {
+                return;
+            }
+            if (tables.get(INDEX, key) != null) {
+                throw new MeetingSpaceException(
+                        ErrorCategory.CONFLICT,
+                        field.apiName(),
+                        "another space has the " + field.label() + " " + after.get(field) + " (\"space show "
+                                + after.get(field) + "\"); nothing was changed");
+            }
+            change.put(INDEX, key, FORMAT.write(out -> out.writeUTF(after.id())), Change.ABSENT);
+        });
+    }
+
+    private static Map<String, MeetingSpaceField> indexKeys(MeetingSpace space) {
+        Map<String, MeetingSpaceField> keys = new LinkedHashMap<>();
+        for (MeetingSpaceField field :
+                List.of(MeetingSpaceField.URI, MeetingSpaceField.SECONDARY_URI, MeetingSpaceField.CALL_ID)) {
+            String value = space.get(field);
+            if (value != null) {
+                keys.putIfAbsent(indexKey(field, value), field);
+            }
+        }
+        return keys;
+    }
+
+    private static String indexKey(MeetingSpaceField field, String value) {
+        return (field == MeetingSpaceField.CALL_ID ? "call/" : "uri/") + value;
+    }
+
+    private String unusedCallId() {
+        while (true) {
+            StringBuilder id = new StringBuilder().append(1 + random.nextInt(9));
+            while (id.length() < CALL_ID_DIGITS) {
+                id.append(random.nextInt(10));
+            }
+            if (tables.get(INDEX, indexKey(MeetingSpaceField.CALL_ID, id.toString())) == null) {
+                return id.toString();
+            }
+        }
+    }
+
+    private Row existing(String id) {
+        Row row = tables.get(TABLE, id);
+        if (row == null) {
+            throw missing();
+        }
+        return row;
+    }
+
+    static MeetingSpaceException missing() {
+        return new MeetingSpaceException(ErrorCategory.MISSING, "there is no space with this ID");
+    }
+
+    private static MeetingSpace readable(Row row) {
+        MeetingSpace space = decode(row);
+        if (space == null) {
+            throw new MeetingSpaceException(
+                    ErrorCategory.CONFLICT, "this node cannot read the space; its log has the reason");
+        }
+        return space;
+    }
+
+    private static byte[] encode(MeetingSpace space) {
+        return FORMAT.write(out -> {
+            out.writeInt(space.values().size());
+            for (Map.Entry<MeetingSpaceField, String> value : space.values().entrySet()) {
+                out.writeUTF(value.getKey().apiName());
+                out.writeUTF(value.getValue());
+            }
+        });
+    }
+
+    /** Decodes a row and ignores fields that only a later version knows. */
+    static @Nullable MeetingSpace decode(@Nullable Row row) {
+        if (row == null) {
+            return null;
+        }
+        try {
+            return FORMAT.read(row.value(), in -> {
+                Map<MeetingSpaceField, String> values = new EnumMap<>(MeetingSpaceField.class);
+                for (int left = in.readInt(); left > 0; left--) {
+                    MeetingSpaceField field = MeetingSpaceField.of(in.readUTF());
+                    String value = in.readUTF();
+                    if (field != null) {
+                        values.put(field, value);
+                    }
+                }
+                return new MeetingSpace(row.key(), values);
+            });
+        } catch (UnreadableDataException unreadable) {
+            log.warn("{}", unreadable.about("the row of the space " + row.key()));
+            return null;
+        }
+    }
+}

@@ -1,0 +1,18 @@
+package org.trestle.feature.contact;
+
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+
+/** Registers the server's contact addresses (XEP-0157) with the node. */
+public final class ContactCapability {
+    public static final Capability DECLARATION = Capability.builder()
+            .feature(ContactFeature::new)
+            .commands(ContactCommands::definitions)
+            .build();
+
+    private ContactCapability() {}
+
+    public static void install(NodeContext node) {
+        node.hooks().addCommands(ContactCommands.definitions(), new ContactCommands(node.cluster()));
+    }
+}

@@ -1,0 +1,35 @@
+package org.trestle.feature.domains;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.trestle.cluster.api.Tables;
+import org.trestle.feature.federation.policy.FederationMode;
+import org.trestle.feature.federation.policy.FederationStore;
+import org.trestle.feature.jitsi.JitsiInstallation;
+import org.trestle.feature.jitsi.JitsiInstallations;
+import org.trestle.feature.muc.store.MucServiceDomains;
+
+/** Lists the local domains that need DNS records and certificates for other servers. */
+public final class FederatedDomains {
+    private FederatedDomains() {}
+
+    /**
+     * Returns the account domains followed by the domains of their MUC services, or an empty list while federation is
+     * off.
+     */
+    public static List<String> of(Tables tables, List<String> accountDomains) {
+        if (new FederationStore(tables).mode() == FederationMode.OFF) {
+            return List.of();
+        }
+        // Exclude the guest and service account domains of Jitsi Meet, which are internal and have no DNS records.
+        List<JitsiInstallation> jitsi = List.copyOf(JitsiInstallations.all(tables));
+        List<String> own = accountDomains.stream()
+                .filter(domain -> jitsi.stream()
+                        .noneMatch(each -> domain.equals(each.serviceAccountDomain()) || domain.equals(each.guests())))
+                .toList();
+        return Stream.concat(own.stream(), MucServiceDomains.all(tables, own).stream())
+                .filter(domain -> jitsi.stream().noneMatch(each -> domain.equals(each.rooms())))
+                .distinct()
+                .toList();
+    }
+}

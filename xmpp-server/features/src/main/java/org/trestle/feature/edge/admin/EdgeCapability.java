@@ -1,0 +1,35 @@
+package org.trestle.feature.edge.admin;
+
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
+
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
+import org.trestle.admin.dns.DnsResolver;
+
+/** Registers the administration of the edges with the node. {@link EdgeService} runs the links to them. */
+public final class EdgeCapability {
+    public static final Capability DECLARATION = Capability.builder()
+            .commands(EdgeCommands::definitions)
+            // A rollback must not restore an edge that was removed because it was stolen.
+            .table("edges", DURABLE_STATE)
+            .table("edge-names", CONFIGURATION)
+            .metric("edge.clients", "Client connections that edges have forwarded to this node.")
+            .metric("edge.tunnels", "This node's control links to the enrolled edges, by `state`.")
+            .alarm(
+                    EdgeAlarms.EDGE_UNREACHABLE,
+                    "A node has had no tunnel to an edge for ten seconds. `about` is the edge.")
+            .alarm(
+                    EdgeAlarms.EDGE_DRAINING,
+                    "An operator has drained an edge, and it does not accept new clients. `about` is the edge.")
+            .build();
+
+    private EdgeCapability() {}
+
+    public static void install(
+            NodeContext node, EdgeService edges, TlsIdentityArgumentLoader identities, DnsResolver resolver) {
+        node.hooks().add(edges.subsystem(identities, resolver));
+        node.hooks().addAlarms(new EdgeAlarms(node.config().node().name(), edges.links()::states));
+    }
+}

@@ -1,0 +1,34 @@
+package org.trestle.feature.edge.serve;
+
+import org.trestle.feature.edge.link.EdgeLinks;
+import org.trestle.runtime.console.Subsystem;
+
+/**
+ * Connects to the edges, and serves the client connections that they tunnel.
+ *
+ * @param closeHttp closes the HTTP servers for these clients
+ */
+public record EdgeTunnelSubsystem(
+        EdgeLinks links,
+        PublicHostCertificateSelector certificates,
+        TunnelledClientDispatcher ports,
+        Runnable closeHttp)
+        implements Subsystem {
+    @Override
+    public String name() {
+        return "edge tunnels";
+    }
+
+    @Override
+    public void start() {
+        certificates.reload();
+        links.start(ports);
+    }
+
+    @Override
+    public void close() {
+        ports.close();
+        links.refresh();
+        closeHttp.run();
+    }
+}

@@ -1,0 +1,77 @@
+package org.trestle.feature.federation.admin;
+
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.NodeHooks;
+import org.trestle.admin.dns.DnsResolver;
+import org.trestle.feature.federation.Federation;
+import org.trestle.feature.federation.FederationSettings;
+import org.trestle.feature.federation.stream.FederationTls;
+import org.trestle.net.SniKeyManager;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
+import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.config.Options;
+import org.trestle.runtime.config.ProxyProtocolConfig;
+import org.trestle.runtime.ports.ListenAddresses;
+
+/** Registers federation with other XMPP servers with the node. The XMPP server runs the links while it is enabled. */
+public final class FederationCapability {
+    public static final Capability DECLARATION = Capability.builder()
+            .commands(FederationSubsystem::definitions)
+            .options(FederationCapability::proxies)
+            .table("federation", CONFIGURATION)
+            .table("federation-links", LIVE_STATE)
+            .metric(
+                    "federation.events",
+                    "Stanzas exchanged with other servers, and connections to and from them, by `event`.")
+            .metric("federation.streams", "Authenticated streams with other servers.")
+            .build();
+
+    private FederationCapability() {}
+
+    private static ProxyProtocolConfig proxies(Options options) throws ConfigurationException {
+        return ProxyProtocolConfig.read(options, "trestle.proxy-protocol.server");
+    }
+
+    /**
+     * What federation needs besides the context.
+     *
+     * @param edges connects to an address through an edge
+     * @param running supplies the service of this node, or null while XMPP is not running
+     * @param xmppServer receives the settings with which the XMPP server federates on its listen addresses
+     */
+    public record Dependencies(
+            SniKeyManager keys,
+            DnsResolver resolver,
+            ConnectionResourceBudgets buffers,
+            BiFunction<InetSocketAddress, EventLoop, CompletionStage<Channel>> edges,
+            Supplier<@Nullable Federation> running,
+            Consumer<Function<ListenAddresses, @Nullable FederationSettings>> xmppServer) {}
+
+    public static void install(NodeContext node, Dependencies uses) throws IOException, ConfigurationException {
+        NodeConfig config = node.config();
+        FederationTls tls = new FederationTls(uses.keys(), config.tlsProvider());
+        FederationNetworkAdapter network = new FederationNetworkAdapter(
+                config.listen().server(), proxies(node.options()), uses.resolver(), tls, uses.edges());
+        uses.xmppServer().accept(listening -> network.settings(listening, uses.buffers()));
+
+        NodeHooks hooks = node.hooks();
+        hooks.add(new FederationSubsystem(node.cluster(), node.cluster()::level, node.settings(), uses.running()::get));
+        hooks.addServerProtocol(new FederationSharedPortProtocol(tls, uses.running()));
+        hooks.closeWithNode("federation lookups", network);
+    }
+}

@@ -1,0 +1,24 @@
+package org.trestle.feature.federation.link;
+
+import java.util.HexFormat;
+import java.util.random.RandomGenerator;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.protocol.stanza.Stanza;
+
+/**
+ * Assigns the sequence numbers by which a link's owner detects duplicates. The owner drops a stanza whose number is far
+ * below the highest one of the same sequence. Stanzas that can overtake each other on their way into the link's queue
+ * must therefore belong to different sequences. Not thread-safe.
+ */
+final class StanzaSequence {
+    private final String id;
+    private int number;
+
+    StanzaSequence(RandomGenerator random) {
+        this.id = "node-" + HexFormat.of().toHexDigits(random.nextLong(), 12);
+    }
+
+    QueuedStanza next(Stanza stanza, Principal principal, long nowNanos) {
+        return new QueuedStanza(stanza, principal, id, ++number, 0, nowNanos);
+    }
+}

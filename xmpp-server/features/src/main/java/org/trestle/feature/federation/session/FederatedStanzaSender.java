@@ -1,0 +1,126 @@
+package org.trestle.feature.federation.session;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.concurrent.CompletionStage;
+import org.trestle.auth.keys.Hmac;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.EndpointContext;
+import org.trestle.xmpp.endpoint.EndpointStanzaSequencerAdapter;
+import org.trestle.xmpp.endpoint.FederationGateway;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
+import org.trestle.xmpp.stream.XmppStream;
+
+/**
+ * Represents a sender on another server as a local endpoint, so that its stanzas can be routed. It has the priority of
+ * an anonymous user. Its ID is derived from its address alone. A remote room occupant therefore stays in its rooms when
+ * its server reconnects, even to another node.
+ */
+final class FederatedStanzaSender extends Endpoint {
+    private final Jid address;
+    private final InboundStanzaHandler stanzas;
+    private final boolean numbered;
+    private final SenderStanzaSequencer.Sender inbound;
+
+    /**
+     * Creates the endpoint for a remote sender.
+     *
+     * @param numbered whether each stanza gets its position in the stream as its sequence number. This is false for
+     *     stanzas to services such as rooms: they expect separate numbers for each sender, but one stream carries many
+     *     senders.
+     */
+    FederatedStanzaSender(
+            Jid address, boolean numbered, InboundStanzaHandler stanzas, XmppStream stream, EndpointContext context) {
+        super(sessionId(address), Priority.ANONYMOUS, stream, context);
+        this.address = address;
+        this.numbered = numbered;
+        this.stanzas = stanzas;
+        this.inbound = new EndpointStanzaSequencerAdapter(
+                this, stanza -> context.router().route(stanza, this), stanzas::pending);
+    }
+
+    /**
+     * Derives the session ID from the sender's address. The hash must be collision-resistant, because a sender with the
+     * same ID as another could act as that sender in rooms.
+     */
+    private static String sessionId(Jid address) {
+        byte[] hash = Hmac.of("HmacSHA256", new byte[1], address.toString().getBytes(StandardCharsets.UTF_8));
+        return FederationGateway.SESSION_PREFIX + Base64.getUrlEncoder().encodeToString(Arrays.copyOf(hash, 18));
+    }
+
+    @Override
+    public Jid address() {
+        return address;
+    }
+
+    @Override
+    public boolean isResumable() {
+        return stanzas.isResumable();
+    }
+
+    @Override
+    public int sequenceNumber() {
+        SenderStanzaSequencer.StreamPosition deferred = order().deferredPosition();
+        if (deferred != null) {
+            return deferred.sequenceNumber();
+        }
+        return numbered ? stanzas.sequenceNumber() : 0;
+    }
+
+    @Override
+    protected SenderStanzaSequencer order() {
+        return stanzas.order();
+    }
+
+    @Override
+    public String sequenceId() {
+        SenderStanzaSequencer.StreamPosition deferred = order().deferredPosition();
+        if (deferred != null) {
+            return deferred.sequenceId();
+        }
+        return numbered && stanzas.isResumable() ? stanzas.sequenceId() : id();
+    }
+
+    @Override
+    public boolean mayBeResending() {
+        SenderStanzaSequencer.StreamPosition deferred = order().deferredPosition();
+        return deferred == null ? stanzas.mayBeResending() : deferred.mayBeResent();
+    }
+
+    @Override
+    public void deferAckUntil(CompletionStage<?> written) {
+        if (!order().track(written)) {
+            stanzas.deferAckUntil(written);
+        }
+    }
+
+    @Override
+    public boolean willResend() {
+        return isResumable() && stanzas.isSuperseded();
+    }
+
+    @Override
+    public void stanza(Stanza stanza) {
+        order().receive(stanza, inbound);
+    }
+
+    @Override
+    protected long stateBytes() {
+        return 0;
+    }
+
+    @Override
+    public void ping() {
+        stream().keepAlive();
+    }
+
+    @Override
+    protected void onClosed() {
+        // No cleanup is needed. Only InboundStanzaHandler refers to this object, and it creates a replacement when the
+        // next stanza arrives.
+    }
+}

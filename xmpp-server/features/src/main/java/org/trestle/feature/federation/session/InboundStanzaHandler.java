@@ -1,0 +1,328 @@
+package org.trestle.feature.federation.session;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.BoundedMap;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.feature.federation.policy.DomainPair;
+import org.trestle.feature.federation.session.FederationMeters.Event;
+import org.trestle.feature.federation.stream.ContentNamespace;
+import org.trestle.feature.federation.stream.ServerConnection;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaParseResult;
+import org.trestle.protocol.stanza.StanzaReader;
+import org.trestle.protocol.xml.Token;
+import org.trestle.xmpp.endpoint.PendingCommits;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
+import org.trestle.xmpp.stream.StreamError.Condition;
+
+/**
+ * Checks, counts and routes the stanzas that arrive on one authenticated stream. This is the only way by which a remote
+ * address enters the server. Confined to the event loop.
+ */
+final class InboundStanzaHandler {
+    /**
+     * The namespaces of the IQ requests that a remote user may address to the server itself. This is an allow list, so
+     * all other requests (TURN credentials, calls, commands and any future feature) are available only to local users.
+     */
+    private static final Set<String> PUBLIC_REQUESTS = Set.of(
+            "http://jabber.org/protocol/disco#info",
+            "http://jabber.org/protocol/disco#items",
+            "urn:xmpp:ping",
+            "urn:xmpp:time",
+            "jabber:iq:version",
+            "vcard-temp");
+
+    private static final StanzaError OVER_QUOTA = StanzaError.of(
+            StanzaError.Condition.RESOURCE_CONSTRAINT,
+            "your server has used up its daily quota on this server; try again later");
+
+    /**
+     * The number of bytes added to each stanza's payload size when it is counted against the rate limit and the quota.
+     */
+    private static final int STANZA_OVERHEAD_BYTES = 200;
+
+    private static final int MAX_CACHED_SENDERS = 64;
+
+    /**
+     * The shortest pause that the rate limit imposes. Pausing a connection has a cost, so shorter delays accumulate
+     * until they reach this length.
+     */
+    private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private final S2sSessionDependencies services;
+    private final ServerConnection connection;
+    private final DomainPair pair;
+    private final StanzaReader reader = StanzaReader.ofServer();
+    private final PendingCommits pendingCommits = new PendingCommits();
+    private final SenderStanzaSequencer order;
+
+    /** Maps each authenticated remote domain to the principal whose rate limit and quota it uses. */
+    private final Map<String, Principal> domains = new HashMap<>(2);
+
+    private final Map<Jid, FederatedStanzaSender> serviceSenders = BoundedMap.lru(MAX_CACHED_SENDERS);
+    private FederatedStanzaSender streamSender;
+    private volatile String sequenceId = "";
+    private volatile boolean superseded;
+    private int received;
+    private long total;
+
+    /**
+     * Whether the peer is still resending stanzas after a stream resumption, so that arriving stanzas may be
+     * duplicates.
+     */
+    private boolean resending;
+
+    InboundStanzaHandler(S2sSessionDependencies services, ServerConnection connection, DomainPair pair) {
+        this.services = services;
+        this.connection = connection;
+        this.pair = pair;
+        this.order = new SenderStanzaSequencer(services.endpoints().router().paths(), connection.loop(), true);
+        this.streamSender = newSender(DomainJid.of(pair.remote()), true);
+    }
+
+    /** Accepts stanzas from one more domain. */
+    void authorize(String domain) {
+        // If a rule names a parent of the registrable domain, all domains below that parent share one allowance.
+        domains.put(
+                domain, Principal.remote(domain, services.policy().rule(domain).domain()));
+    }
+
+    Set<String> domains() {
+        return domains.keySet();
+    }
+
+    /**
+     * Starts to count inbound stanzas (XEP-0198) from {@code count}. {@code key} identifies the stream if it is
+     * resumable, and is empty otherwise.
+     */
+    void startCounting(String key, int count, boolean resumed) {
+        sequenceId = key;
+        received = count;
+        resending = resumed;
+    }
+
+    /**
+     * Records that the peer has requested an acknowledgement. After a resumption, this shows that the peer has finished
+     * resending its stanzas.
+     */
+    void acknowledgementRequested() {
+        resending = false;
+    }
+
+    int received() {
+        return received;
+    }
+
+    /**
+     * Returns the handled count (XEP-0198) that may be acknowledged to the peer. It includes only the stanzas that
+     * precede the first one with a pending Raft commit.
+     */
+    int settled() {
+        return pendingCommits.settled(received);
+    }
+
+    long total() {
+        return total;
+    }
+
+    boolean isResumable() {
+        return !sequenceId.isEmpty();
+    }
+
+    String sequenceId() {
+        return sequenceId;
+    }
+
+    int sequenceNumber() {
+        return isResumable() ? received + 1 : 0;
+    }
+
+    boolean mayBeResending() {
+        return resending;
+    }
+
+    /** Returns the sequencer that all senders of this stream share. */
+    SenderStanzaSequencer order() {
+        return order;
+    }
+
+    /** Counts a waiting stanza against one limit for the whole stream, however many senders the peer names. */
+    void pending(Stanza stanza, CompletionStage<?> handled) {
+        sender(streamSender.address(), true).pending(stanza, handled);
+    }
+
+    void deferAckUntil(CompletionStage<?> written) {
+        pendingCommits.add(received + 1, written, services::execute);
+    }
+
+    /**
+     * Returns whether this node has been without a lease during this stream. It may then have dropped stanzas for the peer
+     * to resend, so the stream's count must not advance even when the node serves again. Thread-safe.
+     */
+    boolean isSuperseded() {
+        if (services.endpoints().replication().mayHaveFailedOver()) {
+            superseded = true;
+        }
+        return superseded;
+    }
+
+    /** Runs {@code task} when the stanzas received so far would survive a failure of this node. */
+    void whenSafe(Runnable task) {
+        pendingCommits.whenSettled(() -> services.endpoints().replication().whenSafe(streamSender, () -> {
+            if (!isSuperseded()) {
+                task.run();
+            }
+        }));
+    }
+
+    /**
+     * Runs the periodic checks of the {@link FederatedStanzaSender} through which this stream routes all stanzas for local
+     * accounts.
+     */
+    void tick() {
+        streamSender.tick();
+    }
+
+    void handle(Token.Child child) {
+        StanzaParseResult result = reader.read(child);
+        int cost = child.content().length + STANZA_OVERHEAD_BYTES;
+        if (result instanceof StanzaParseResult.Valid valid) {
+            Stanza stanza = valid.stanza();
+            if (!hasValidAddresses(stanza.from(), stanza.to())) {
+                return;
+            }
+            route(ContentNamespace.inbound(stanza), cost);
+        } else if (result instanceof StanzaParseResult.Refused refused) {
+            Stanza reply = refused.reply();
+            services.meters().count(Event.STANZA_REFUSED);
+            if (reply != null
+                    && reply.to() != null
+                    && domains.containsKey(reply.to().domain())) {
+                boolean hasSender = reply.from() != null
+                        && services.connections()
+                                .isFederated()
+                                .test(reply.from().domain());
+                services.endpoints()
+                        .router()
+                        .route(hasSender ? reply : reply.withFrom(DomainJid.of(pair.local())), null);
+            }
+        } else {
+            connection.fail(
+                    Condition.UNSUPPORTED_STANZA_TYPE, "expected a message, presence or iq stanza in jabber:server");
+            return;
+        }
+        received++;
+        total++;
+        applyRateLimit(cost);
+    }
+
+    /** Ends the stream unless the stanza is from an authenticated domain to a federated one (RFC 6120 8.1.1.2, 8.1.2.2). */
+    private boolean hasValidAddresses(@Nullable Jid from, @Nullable Jid to) {
+        if (from == null || to == null) {
+            connection.fail(Condition.IMPROPER_ADDRESSING, "a stanza between servers needs 'from' and 'to'");
+        } else if (!domains.containsKey(from.domain())
+                || !services.connections().allows(from.domain())) {
+            connection.fail(Condition.INVALID_FROM, "this stream is not authenticated for " + from.domain());
+        } else if (!services.connections().isFederated().test(to.domain())) {
+            connection.fail(Condition.HOST_UNKNOWN, "this server does not federate " + to.domain());
+        } else {
+            return true;
+        }
+        return false;
+    }
+
+    private void route(Stanza stanza, int cost) {
+        Jid from = Objects.requireNonNull(stanza.from());
+        Jid to = Objects.requireNonNull(stanza.to());
+        boolean toAccounts = services.isAccountDomain().test(to.domain());
+        if (toAccounts
+                && to.local() == null
+                && stanza instanceof Iq iq
+                && iq.isRequest()
+                && !PUBLIC_REQUESTS.contains(String.valueOf(iq.content().firstNamespace()))) {
+            refuse(stanza, StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
+        } else if (mayBeStored(stanza, toAccounts)
+                && !services.limiter().admitsStored(Objects.requireNonNull(domains.get(from.domain())), cost)) {
+            refuse(stanza, OVER_QUOTA);
+        } else {
+            services.meters().count(Event.STANZA_RECEIVED);
+            sender(from, toAccounts).stanza(stanza);
+        }
+    }
+
+    /** Returns whether the stanza can end up in an archive, in offline storage, in a roster or in a service's data. */
+    private static boolean mayBeStored(Stanza stanza, boolean toAccounts) {
+        if (stanza instanceof Message message) {
+            return !message.isError()
+                    && !(toAccounts
+                            && (message.type() == Message.Type.GROUPCHAT || message.type() == Message.Type.HEADLINE));
+        }
+        if (stanza instanceof Presence presence) {
+            return presence.type() == Presence.Type.SUBSCRIBE;
+        }
+        return ((Iq) stanza).type() == Iq.Type.SET && !(stanza.to() instanceof FullJid);
+    }
+
+    private void refuse(Stanza stanza, StanzaError error) {
+        services.meters().count(Event.STANZA_REFUSED);
+        Stanza reply = error.error(stanza);
+        if (reply != null) {
+            services.endpoints().router().route(reply, null);
+        }
+    }
+
+    /**
+     * Returns the {@link FederatedStanzaSender} that the router sees as the source of a stanza. All stanzas for local accounts
+     * share one instance. Stanzas for services, such as rooms, get one instance per sender address, because services
+     * use the source to tell users apart.
+     */
+    private FederatedStanzaSender sender(Jid from, boolean toAccounts) {
+        if (toAccounts) {
+            if (streamSender.isClosed()) {
+                streamSender = newSender(streamSender.address(), true);
+            }
+            return streamSender;
+        }
+        FederatedStanzaSender sender = serviceSenders.get(from);
+        if (sender == null || sender.isClosed()) {
+            sender = newSender(from, false);
+            serviceSenders.put(from, sender);
+        }
+        return sender;
+    }
+
+    private FederatedStanzaSender newSender(Jid address, boolean numbered) {
+        return new FederatedStanzaSender(
+                address,
+                numbered,
+                this,
+                new FederatedSenderReplyStream(connection, services.endpoints().router()),
+                services.endpoints());
+    }
+
+    /** Charges input to the rate limit, and pauses the connection if the peer is too fast. Nothing is dropped. */
+    void applyRateLimit(int bytes) {
+        Principal peer = domains.get(pair.remote());
+        long delay = services.limiter().received(peer == null ? streamSender.principal() : peer, bytes);
+        if (delay >= MIN_PAUSE_NANOS) {
+            Object holder = new Object();
+            services.meters().count(Event.RATE_LIMITED);
+            connection.pause(holder);
+            services.after(Duration.ofNanos(delay), () -> connection.resume(holder));
+        }
+    }
+}

@@ -1,0 +1,126 @@
+package org.trestle.feature.federation.session;
+
+import io.netty.channel.EventLoop;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.budget.BoundedMap;
+
+/**
+ * Keeps the handled counts (XEP-0198 5) of resumable inbound streams from other servers. Each count is replicated to
+ * the standby node before it is acknowledged to the remote server. That server can therefore resume its stream on any
+ * node, even after this node has failed. Confined to the federation event loop.
+ */
+public final class ReplicatedHandledStanzaCounts {
+    private static final String SUBJECT = "federation-count";
+    private static final int MAX_STREAMS = 20_000;
+
+    /**
+     * How long to wait for another node to report its count. A node that has just failed never answers, but its standby
+     * reports the count instead.
+     */
+    private static final int QUERY_TIMEOUT_MILLIS = 500;
+
+    /** Replicates the handled count of an inbound stream to the standby node. */
+    public interface Replication {
+        /** Runs {@code task} on the event loop when the standby has the count, or at once if there is no standby. */
+        void replicate(String key, int count, Runnable task);
+    }
+
+    private final Cluster cluster;
+    private final EventLoop loop;
+    private final Replication replication;
+    private final Map<String, ServerSession> live = new HashMap<>();
+    private final Map<String, Integer> counts = BoundedMap.lru(MAX_STREAMS);
+
+    public ReplicatedHandledStanzaCounts(Cluster cluster, EventLoop loop, Replication replication) {
+        this.cluster = cluster;
+        this.loop = loop;
+        this.replication = replication;
+    }
+
+    /** Registers the RPC handler through which other nodes ask this node for a stream's handled count. */
+    public void serve() {
+        cluster.rpc()
+                .register(
+                        SUBJECT,
+                        request -> CompletableFuture.supplyAsync(
+                                () -> release(new String(request, StandardCharsets.UTF_8)), loop));
+    }
+
+    /** Returns the key of a stream. It includes the peer's domain, so that no other peer can resume the stream. */
+    static String key(String remote, String resumptionId) {
+        return "s2s-" + UUID.nameUUIDFromBytes((remote + ' ' + resumptionId).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Records a count, unless a higher one is known. Counts wrap around, so they are compared by subtraction. */
+    public void record(String key, int count) {
+        counts.merge(key, count, ReplicatedHandledStanzaCounts::higher);
+    }
+
+    private static int higher(int one, int other) {
+        return one - other > 0 ? one : other;
+    }
+
+    void replicate(String key, int count, Runnable task) {
+        record(key, count);
+        replication.replicate(key, count, task);
+    }
+
+    void attach(String key, ServerSession session) {
+        live.put(key, session);
+    }
+
+    void detach(String key, ServerSession session) {
+        live.remove(key, session);
+    }
+
+    /**
+     * Prepares the resumption of an inbound stream on this node. It asks all reachable nodes to close the stream's
+     * previous connection, and completes with the highest handled count that any of them reports.
+     */
+    CompletionStage<Optional<Integer>> claim(String key) {
+        CompletionStage<Optional<Integer>> highest = CompletableFuture.completedFuture(decode(release(key)));
+        for (ClusterStatus.Peer peer : cluster.status().peers()) {
+            if (peer.up() && !peer.id().equals(cluster.self())) {
+                CompletableFuture<Optional<Integer>> answer = new CompletableFuture<>();
+                loop.schedule(() -> answer.complete(Optional.empty()), QUERY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+                cluster.rpc()
+                        .call(peer.id(), SUBJECT, key.getBytes(StandardCharsets.UTF_8))
+                        .whenComplete((reply, failure) ->
+                                answer.complete(failure == null ? decode(reply) : Optional.empty()));
+                highest = highest.thenCombine(
+                        answer,
+                        (one, other) -> Stream.concat(one.stream(), other.stream())
+                                .reduce(ReplicatedHandledStanzaCounts::higher));
+            }
+        }
+        return highest;
+    }
+
+    private byte[] release(String key) {
+        ServerSession previous = live.get(key);
+        if (previous != null) {
+            previous.abort("the stream was resumed on another connection");
+        }
+        Integer count = counts.get(key);
+        return count == null
+                ? new byte[0]
+                : ByteBuffer.allocate(Integer.BYTES).putInt(count).array();
+    }
+
+    private static Optional<Integer> decode(byte[] reply) {
+        return reply.length == Integer.BYTES
+                ? Optional.of(ByteBuffer.wrap(reply).getInt())
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,160 @@
+package org.trestle.feature.jitsi;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
+
+/**
+ * Proxies the alias {@code focus.<domain>}, at which clients reach Jicofo without knowing its full JID. A client's
+ * stanza is forwarded to Jicofo with the sender {@code focus.<domain>/<client's full JID>}, and Jicofo replies to that
+ * address. The reply is forwarded to the client with the sender {@code focus.<domain>}.
+ */
+final class JicofoAddressProxy implements ServiceDomainStanzaHandler {
+    private static final String LABEL = "focus.";
+
+    /**
+     * The prefix added to the ID of a conference request while Jicofo handles it, so that the reply can be recognized.
+     */
+    private static final String REQUEST_ID_PREFIX = "conference:";
+
+    private final JitsiInstallations installations;
+    private final ClusterSessionDirectory directory;
+    private final StanzaRouter router;
+
+    JicofoAddressProxy(JitsiInstallations installations, ClusterSessionDirectory directory, StanzaRouter router) {
+        this.installations = installations;
+        this.directory = directory;
+        this.router = router;
+    }
+
+    private @Nullable JitsiInstallation installation(String domain) {
+        return domain.startsWith(LABEL) ? installations.at(domain.substring(LABEL.length())) : null;
+    }
+
+    @Override
+    public boolean serves(String domain) {
+        return installation(domain) != null;
+    }
+
+    @Override
+    public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
+        JitsiInstallation installation = installation(to.domain());
+        Jid from = stanza.from();
+        if (installation == null || from == null || stanza instanceof Presence) {
+            return;
+        }
+        if (installation.isFocus(from) && to.resource() != null) {
+            forwardToClient(installation, stanza, to.resource(), source);
+        } else if (to.resource() == null) {
+            forwardToFocus(installation, stanza, from, source);
+        } else {
+            refuse(stanza, StanzaError.of(Condition.ITEM_NOT_FOUND, "only the focus may send to this address"));
+        }
+    }
+
+    /**
+     * Returns the full JID of Jicofo's newest session, or null if it has none. Older sessions may be dead but still
+     * bound.
+     */
+    private @Nullable Jid session(JitsiInstallation installation) {
+        List<Binding> all = directory.bindings(installation.focus().toString());
+        Binding newest = null;
+        for (Binding each : all) {
+            if (newest == null || each.index() > newest.index()) {
+                newest = each;
+            }
+        }
+        return newest == null ? null : installation.focus().withResource(newest.resource());
+    }
+
+    private static boolean isConference(Stanza stanza) {
+        return stanza instanceof Iq iq
+                && iq.isRequest()
+                && "conference".equals(iq.content().firstName())
+                && JitsiProtocolConstants.FOCUS.equals(iq.content().firstNamespace());
+    }
+
+    private void forwardToFocus(
+            JitsiInstallation installation, Stanza stanza, Jid from, @Nullable StanzaSource source) {
+        Jid focus = session(installation);
+        boolean conference = isConference(stanza);
+        if (focus == null) {
+            if (conference) {
+                router.route(notReady(installation, (Iq) stanza), null);
+            } else {
+                refuse(stanza, StanzaError.of(Condition.SERVICE_UNAVAILABLE, "no focus is connected"));
+            }
+            return;
+        }
+        Jid alias = Jid.parse(installation.alias() + "/" + from);
+        if (!(alias instanceof DomainJid)) {
+            refuse(
+                    stanza,
+                    StanzaError.of(Condition.JID_MALFORMED, "your JID is too long to be forwarded to the focus"));
+            return;
+        }
+        Stanza packed = stanza.withFrom(alias).withTo(focus);
+        router.route(conference ? withId((Iq) packed, REQUEST_ID_PREFIX + ((Iq) packed).id()) : packed, source);
+    }
+
+    private void forwardToClient(
+            JitsiInstallation installation, Stanza stanza, String clientJid, @Nullable StanzaSource source) {
+        if (!(Jid.parse(clientJid) instanceof FullJid client)) {
+            refuse(stanza, StanzaError.of(Condition.ITEM_NOT_FOUND, "the resource must be the full JID of a client"));
+            return;
+        }
+        Stanza unpacked = stanza.withFrom(Jid.of(installation.alias())).withTo(client);
+        if (unpacked instanceof Iq iq && !iq.isRequest() && iq.id().startsWith(REQUEST_ID_PREFIX)) {
+            Iq known = withId(iq, iq.id().substring(REQUEST_ID_PREFIX.length()));
+            router.route(isGone(known) ? notReady(installation, known.withFrom(client)) : known, source);
+        } else {
+            router.route(unpacked, source);
+        }
+    }
+
+    /** Returns whether the reply shows that Jicofo or its node failed while handling the request. */
+    private static boolean isGone(Iq forwardToClient) {
+        Element error = forwardToClient.child("error", Namespaces.CLIENT);
+        return error != null
+                && (error.child(Condition.RECIPIENT_UNAVAILABLE.elementName(), Namespaces.STANZA_ERRORS) != null
+                        || error.child(Condition.SERVICE_UNAVAILABLE.elementName(), Namespaces.STANZA_ERRORS) != null);
+    }
+
+    /**
+     * Returns a "not ready" result for the client's {@code request}. This makes the client retry after 1, 2 and 4
+     * seconds, whereas an error would make it give up.
+     */
+    private static Iq notReady(JitsiInstallation installation, Iq request) {
+        Element conference = Element.of("conference", JitsiProtocolConstants.FOCUS)
+                .attribute("ready", "false")
+                .attribute("focusjid", installation.focus().toString())
+                .build();
+        return Iq.of(Iq.Type.RESULT, Jid.of(installation.alias()), request.from(), request.id(), conference);
+    }
+
+    private static Iq withId(Iq iq, String id) {
+        return new Iq(iq.type(), iq.to(), iq.from(), id, iq.lang(), iq.content());
+    }
+
+    private void refuse(Stanza stanza, StanzaError reason) {
+        Stanza error = stanza instanceof Message || stanza instanceof Iq ? reason.error(stanza) : null;
+        if (error != null) {
+            router.route(error, null);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+package org.trestle.feature.jitsi;
+
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.time.Timers;
+import org.trestle.feature.muc.Rooms;
+import org.trestle.feature.muc.model.Occupant;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import org.trestle.xmpp.feature.FeatureContext;
+
+/**
+ * Gives the Jitsi services (such as polls or the lobby) access to the rooms, lets them store data per meeting, and
+ * sends their messages to participants. Thread-safe.
+ */
+public final class JitsiServiceContext {
+    private final FeatureContext context;
+    private final Rooms rooms;
+    private final JitsiInstallations installations;
+    private final ParticipantQuota quota = new ParticipantQuota();
+
+    JitsiServiceContext(FeatureContext context, Rooms rooms, JitsiInstallations installations) {
+        this.context = context;
+        this.rooms = rooms;
+        this.installations = installations;
+        context.untilClosed(context.services().cluster().directory().listen(quota));
+    }
+
+    public Rooms rooms() {
+        return rooms;
+    }
+
+    public JitsiInstallations installations() {
+        return installations;
+    }
+
+    public Timers timers() {
+        return context.services().timers();
+    }
+
+    /** Returns the media relays and other external services that are advertised to clients. */
+    public ExtDiscoServiceProvider services(Jid participant) {
+        ExtDiscoServiceProvider services = context.services().services();
+        return context.services().isOutside(participant) ? services.outside() : services;
+    }
+
+    /**
+     * Creates the per-meeting storage with this name. The listener is called on every node when the data of a meeting
+     * changes.
+     */
+    public MeetingData data(String name, MeetingData.Listener changed) {
+        MeetingData data = new MeetingData(context.services().cluster().tables(), rooms, name, quota);
+        context.untilClosed(data.follow(changed));
+        return data;
+    }
+
+    /** Like {@link #data}, for a JSON object. */
+    public JsonMeetingData json(String name, JsonMeetingData.Listener changed) {
+        return new JsonMeetingData(data(
+                name,
+                (room, before, after) ->
+                        changed.changed(room, JsonMeetingData.read(before), JsonMeetingData.read(after))));
+    }
+
+    /**
+     * Returns the installation of a meeting or of a room on a service's domain, or null if the installation has been
+     * disabled.
+     */
+    public @Nullable JitsiInstallation installation(BareJid room) {
+        JitsiInstallation ofMeeting = installations.ofMeetings(room.domain());
+        return ofMeeting == null
+                ? installations.at(room.domain().substring(room.domain().indexOf('.') + 1))
+                : ofMeeting;
+    }
+
+    /** Builds a message from a service's domain to the real JID of an occupant. */
+    public List<Stanza> message(JitsiService from, BareJid room, Occupant to, Element content) {
+        JitsiInstallation installation = installation(room);
+        return installation == null
+                ? List.of()
+                : List.of(
+                        Message.of(Message.Type.NORMAL, Jid.of(installation.service(from.label())), to.jid(), content));
+    }
+
+    /**
+     * Sends a message to the matching occupants that are connected to this node. Use it from a listener that runs on
+     * every node, so that each occupant receives the message exactly once.
+     */
+    public void send(JitsiService from, BareJid room, Predicate<Occupant> recipient, Element content) {
+        for (Occupant each : rooms.occupants(room)) {
+            Endpoint here = recipient.test(each) ? endpoint(each) : null;
+            if (here != null) {
+                List<Stanza> stanzas = message(from, room, each, content);
+                here.runLater(() -> stanzas.forEach(stanza -> here.deliver(stanza, null)));
+            }
+        }
+    }
+
+    /** Sends a message to one occupant on any node. */
+    public void send(JitsiService from, BareJid room, Occupant recipient, Element content) {
+        message(from, room, recipient, content).forEach(each -> context.router().route(each, null));
+    }
+
+    private @Nullable Endpoint endpoint(Occupant occupant) {
+        return context.services().endpoints().get(occupant.session());
+    }
+}

@@ -1,0 +1,155 @@
+package org.trestle.feature.jitsi;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.feature.muc.Rooms;
+import org.trestle.feature.muc.model.Occupant;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
+import org.trestle.xmpp.session.ClientSession;
+
+/**
+ * Dispatches stanzas to the Jitsi services (such as polls or the lobby) that they are addressed to, and determines
+ * which meeting each request is about.
+ */
+final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler {
+    private static final String INFO = "http://jabber.org/protocol/disco#info";
+    private static final String PING = "urn:xmpp:ping";
+
+    private final JitsiInstallations installations;
+    private final Rooms rooms;
+    private final List<JitsiService> services;
+    private final StanzaRouter router;
+
+    JitsiServiceDispatcher(
+            JitsiInstallations installations, Rooms rooms, List<JitsiService> services, StanzaRouter router) {
+        this.installations = installations;
+        this.rooms = rooms;
+        this.services = services;
+        this.router = router;
+    }
+
+    private @Nullable JitsiInstallation installation(String domain) {
+        return installations.at(domain.substring(domain.indexOf('.') + 1));
+    }
+
+    private @Nullable JitsiService service(String domain) {
+        for (JitsiService each : services) {
+            if (domain.startsWith(each.label() + ".")) {
+                return each;
+            }
+        }
+        return null;
+    }
+
+    /** Whether a room is a meeting or a breakout room of this installation. */
+    private boolean isMeeting(JitsiInstallation installation, BareJid room) {
+        JitsiService service = service(room.domain());
+        return installation.equals(installations.ofMeetings(room.domain()))
+                || (service != null && service.hasMeetings() && installation.equals(installation(room.domain())));
+    }
+
+    @Override
+    public boolean serves(String domain) {
+        return installation(domain) != null && service(domain) != null;
+    }
+
+    @Override
+    public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
+        JitsiInstallation installation = installation(to.domain());
+        JitsiService service = service(to.domain());
+        if (!(source instanceof Endpoint sender) || installation == null || service == null) {
+            return;
+        }
+        if (stanza instanceof Iq iq && iq.isRequest()) {
+            answer(iq, service, sender);
+        } else if (stanza instanceof Message message && !message.isError()) {
+            message(message, installation, service, sender);
+        }
+    }
+
+    private void answer(Iq iq, JitsiService service, Endpoint sender) {
+        if (iq.child("query", INFO) != null) {
+            Element.Builder query = Element.of("query", INFO)
+                    .child(Element.of("identity", INFO)
+                            .attribute("category", "component")
+                            .attribute("type", service.type() == null ? service.label() : service.type())
+                            .build());
+            for (String each : List.of(INFO, PING)) {
+                query.child(Element.of("feature", INFO).attribute("var", each).build());
+            }
+            reply(sender, iq.result(query.build()));
+        } else if (iq.child("ping", PING) != null) {
+            reply(sender, iq.result());
+        } else {
+            refuse(sender, iq, StanzaError.of(Condition.SERVICE_UNAVAILABLE));
+        }
+    }
+
+    private void message(Message message, JitsiInstallation installation, JitsiService service, Endpoint sender) {
+        List<Element> content = message.content().elements();
+        if (content.isEmpty()) {
+            refuse(sender, message, StanzaError.of(Condition.BAD_REQUEST, "the message is empty"));
+            return;
+        }
+        Element element = content.get(0);
+        BareJid room = room(element.attribute("room"), installation, sender);
+        Occupant occupant = room == null ? null : rooms.occupant(room, sender.id());
+        if (room == null || occupant == null) {
+            refuse(sender, message, StanzaError.of(Condition.NOT_ACCEPTABLE, "you are not in a meeting"));
+            return;
+        }
+        service.handle(new ParticipantServiceRequest(
+                message, element, installation, room, occupant, reply -> reply(sender, reply)));
+    }
+
+    /**
+     * Returns the meeting that a request concerns, or null. Only meetings in which the sender is an occupant qualify.
+     * The candidates are, in this order: the room named in the request, the room named in the URL of the sender's
+     * connection, and any other meeting of the sender. The last case finds breakout rooms, which the URL does not name.
+     */
+    private @Nullable BareJid room(@Nullable String named, JitsiInstallation installation, Endpoint sender) {
+        if (named != null
+                && Jid.parse(named) instanceof BareJid room
+                && isMeeting(installation, room)
+                && rooms.occupant(room, sender.id()) != null) {
+            return room;
+        }
+        if (sender instanceof ClientSession session && !session.query().room().isEmpty()) {
+            BareJid room =
+                    installation.meeting(session.query().room(), session.query().prefix());
+            if (room != null && isMeeting(installation, room) && rooms.occupant(room, sender.id()) != null) {
+                return room;
+            }
+        }
+        return rooms.roomsOf(sender.id()).stream()
+                .filter(each -> isMeeting(installation, each))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private void refuse(Endpoint sender, Stanza stanza, StanzaError reason) {
+        Stanza error = reason.error(stanza);
+        if (error != null) {
+            reply(sender, error);
+        }
+    }
+
+    private void reply(Endpoint sender, Stanza reply) {
+        sender.onLoop(() -> {
+            if (sender.deliver(reply, null) == Endpoint.Delivery.CLOSED) {
+                router.route(reply, null);
+            }
+        });
+    }
+}

@@ -1,0 +1,72 @@
+package org.trestle.feature.jitsi.admin;
+
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
+import java.util.List;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.time.Timers;
+import org.trestle.feature.jitsi.JitsiFeature;
+import org.trestle.feature.jitsi.JitsiService;
+import org.trestle.feature.jitsi.avmoderation.AvModerationService;
+import org.trestle.feature.jitsi.breakout.BreakoutService;
+import org.trestle.feature.jitsi.endconference.EndConferenceService;
+import org.trestle.feature.jitsi.filesharing.FileSharingService;
+import org.trestle.feature.jitsi.lobby.LobbyService;
+import org.trestle.feature.jitsi.metadata.RoomMetadataService;
+import org.trestle.feature.jitsi.permissions.PermissionsService;
+import org.trestle.feature.jitsi.polls.PollService;
+import org.trestle.feature.jitsi.speakerstats.SpeakerStatsService;
+import org.trestle.feature.jitsi.token.TokenMechanisms;
+import org.trestle.feature.muc.MucFeature;
+import org.trestle.feature.turn.TurnAdminOperations;
+
+/** Registers the rooms, services and tokens of Jitsi Meet with the node. */
+public final class JitsiCapability {
+    public static final Capability DECLARATION = Capability.builder()
+            .featureAfter(MucFeature.class, rooms -> new JitsiFeature(rooms, services()))
+            .commands(JitsiCommands::definitions)
+            .table("jitsi", CONFIGURATION)
+            .table("jitsi-tokens", CONFIGURATION)
+            .table("of-room.begun", LIVE_STATE)
+            .table("of-room.av-moderation", LIVE_STATE)
+            .table("of-room.breakout", LIVE_STATE)
+            .table("of-room.files", LIVE_STATE)
+            .table("of-room.metadata", LIVE_STATE)
+            .table("of-room.polls", LIVE_STATE)
+            .table("of-room.speaker-stats", LIVE_STATE)
+            .build();
+
+    private JitsiCapability() {}
+
+    /**
+     * Returns the services that accompany Jitsi Meet rooms. The order matters, because the rules that the services
+     * impose on a meeting are applied in this order.
+     */
+    private static List<JitsiService> services() {
+        RoomMetadataService metadata = new RoomMetadataService();
+        BreakoutService breakout = new BreakoutService();
+        return List.of(
+                metadata,
+                new LobbyService(metadata, breakout),
+                new AvModerationService(metadata),
+                new EndConferenceService(),
+                new PermissionsService(),
+                new FileSharingService(),
+                new PollService(),
+                new SpeakerStatsService(),
+                breakout);
+    }
+
+    public static void install(NodeContext node, TurnAdminOperations turn) {
+        Cluster cluster = node.cluster();
+        Timers timers = node.timers();
+        node.hooks()
+                .add(new JitsiCommands(
+                        cluster, node.accounts(), node.callBridges(), node.settings(), turn, node.random()));
+        node.hooks()
+                .extendMechanisms(others -> new TokenMechanisms(cluster.tables(), others, timers::now, timers::nanos));
+    }
+}

@@ -1,0 +1,180 @@
+package org.trestle.feature.jitsi.admin;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.feature.jitsi.JitsiInstallation;
+import org.trestle.feature.jitsi.token.TokenSettings;
+import org.trestle.feature.muc.Rooms;
+import org.trestle.feature.muc.model.Occupant;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Payload;
+import org.trestle.protocol.xml.Element;
+import org.trestle.runtime.console.OutputFields;
+import org.trestle.runtime.console.OutputSchema;
+
+/**
+ * The status of one Jitsi Meet installation.
+ *
+ * @param tokens the token requirements; null if no token is needed
+ * @param focus the nodes to which Jicofo is connected; normally one
+ * @param missing the remaining problems and their remedies
+ */
+record JitsiReport(
+        JitsiInstallation installation,
+        @Nullable TokenSettings tokens,
+        List<String> focus,
+        List<Bridge> bridges,
+        List<String> missing) {
+    private static final String COLIBRI = "http://jitsi.org/protocol/colibri";
+
+    /**
+     * A Jitsi videobridge, as described by its MUC presence.
+     *
+     * @param state {@code ready}, {@code draining}, {@code ending}, {@code unhealthy} or {@code silent}; it determines
+     *     how Jicofo uses the videobridge
+     */
+    record Bridge(
+            String name,
+            String node,
+            String state,
+            @Nullable String stress) {
+
+        static Bridge of(Occupant occupant, String node) {
+            Element stats = Payload.of(occupant.presence()).child("stats", COLIBRI);
+            String state = stats == null
+                    ? "silent"
+                    : "false".equals(stat(stats, "healthy"))
+                            ? "unhealthy"
+                            : "true".equals(stat(stats, "shutting_down"))
+                                            || "true".equals(stat(stats, "graceful_shutdown"))
+                                    ? "ending"
+                                    : "false".equals(stat(stats, "drain")) ? "ready" : "draining";
+            return new Bridge(occupant.nick(), node, state, stat(stats, "stress_level"));
+        }
+
+        private static @Nullable String stat(@Nullable Element stats, String name) {
+            if (stats != null) {
+                for (Element each : stats.children()) {
+                    if (name.equals(each.attribute("name"))) {
+                        return each.attribute("value");
+                    }
+                }
+            }
+            return null;
+        }
+
+        private String format() {
+            return "bridge " + name + ": " + state + ", on " + node + (stress == null ? "" : ", stress " + stress);
+        }
+    }
+
+    private static final OutputFields<Bridge> BRIDGE = OutputFields.<Bridge>of()
+            .with("name", OutputSchema.TEXT, Bridge::name)
+            .with("node", OutputSchema.TEXT, Bridge::node)
+            .with("state", OutputSchema.TEXT, Bridge::state)
+            .optional("stress", OutputSchema.TEXT, Bridge::stress);
+
+    private static final OutputFields<JitsiReport> INSTALLATION = OutputFields.<JitsiReport>of()
+            .with("domain", OutputSchema.TEXT, report -> report.installation.domain())
+            .with("rooms", OutputSchema.TEXT, report -> report.installation.rooms())
+            .optional("tokens", OutputSchema.TEXT, report -> report.tokens == null ? null : report.tokens.issuer())
+            .with("focus", OutputSchema.list(OutputSchema.TEXT), JitsiReport::focus)
+            .with("bridges", OutputSchema.list(BRIDGE), JitsiReport::bridges)
+            .with("missing", OutputSchema.list(OutputSchema.TEXT), JitsiReport::missing);
+
+    static final OutputFields<List<JitsiReport>> ALL = OutputFields.<List<JitsiReport>>of()
+            .with("installations", OutputSchema.list(INSTALLATION), all -> all)
+            .withText(all -> all.isEmpty()
+                    ? "Jitsi Meet is not set up; run \"xmpp jitsi enable <domain>\"\n"
+                    : all.stream().map(JitsiReport::format).collect(Collectors.joining("\n")));
+
+    static JitsiReport of(
+            JitsiInstallation installation,
+            Cluster cluster,
+            Accounts accounts,
+            ClusterWideSettingsStore settings,
+            boolean relays) {
+        List<String> focus = cluster.directory().bindings(installation.focus().toString()).stream()
+                .map(binding -> node(cluster, binding.node()))
+                .toList();
+        List<Occupant> brewery = Rooms.occupants(cluster.tables(), installation.brewery());
+        List<Bridge> bridges = brewery.stream()
+                .filter(each -> !installation.isFocus(each.jid()))
+                .map(each -> Bridge.of(each, node(cluster, each.jid())))
+                .toList();
+        List<String> missing = new ArrayList<>();
+        for (String each : List.of(installation.domain(), installation.serviceAccountDomain())) {
+            if (!settings.domainNames().contains(each)) {
+                missing.add("the domain " + each + " is not served: run " + enableCommand(installation));
+            }
+        }
+        for (String each :
+                List.of("focus@" + installation.serviceAccountDomain(), "jvb@" + installation.serviceAccountDomain())) {
+            if (!accounts.exists(each)) {
+                missing.add("there is no account " + each + ": run " + enableCommand(installation));
+            }
+        }
+        if (focus.isEmpty()) {
+            missing.add("no focus is connected: start Jicofo, which logs in as " + installation.focus());
+        } else if (brewery.stream().noneMatch(each -> installation.isFocus(each.jid()))) {
+            missing.add("the focus has not joined the brewery room: configure Jicofo to use " + installation.brewery());
+        }
+        if (bridges.isEmpty()) {
+            missing.add("no videobridge has joined the brewery room: configure the videobridges to use "
+                    + installation.brewery());
+        } else if (bridges.stream().noneMatch(each -> each.state().equals("ready"))) {
+            missing.add("no videobridge accepts meetings: all are draining, shutting down or unhealthy");
+        }
+        if (!relays) {
+            missing.add("no TURN relay is offered, so users behind restrictive firewalls get no media: run "
+                    + "\"turn enable\"");
+        }
+        return new JitsiReport(
+                installation, TokenSettings.of(cluster.tables(), installation.domain()), focus, bridges, missing);
+    }
+
+    private static String enableCommand(JitsiInstallation installation) {
+        return "\"xmpp jitsi enable " + installation.domain()
+                + (installation.equals(JitsiInstallation.of(installation.domain(), true)) ? " --docker" : "")
+                + "\" again";
+    }
+
+    private static String node(Cluster cluster, Jid occupant) {
+        Binding binding = occupant instanceof FullJid full
+                ? cluster.directory().binding(full.bareJid().toString(), full.resource())
+                : null;
+        return binding == null ? "an unknown node" : node(cluster, binding.node());
+    }
+
+    private static String node(Cluster cluster, NodeId id) {
+        return cluster.status().peers().stream()
+                .filter(peer -> peer.id().equals(id))
+                .map(peer -> peer.name())
+                .findFirst()
+                .orElse(id.toString());
+    }
+
+    private String format() {
+        StringBuilder text =
+                new StringBuilder(installation.domain() + ", with meetings at " + installation.rooms() + "\n");
+        if (tokens != null) {
+            text.append("users need a token issued by ")
+                    .append(tokens.issuer())
+                    .append(", signed with ")
+                    .append(tokens.describeKey())
+                    .append(tokens.guests() ? ", or join as guests\n" : "\n");
+        }
+        focus.forEach(node -> text.append("focus: on ").append(node).append('\n'));
+        bridges.forEach(bridge -> text.append(bridge.format()).append('\n'));
+        missing.forEach(each -> text.append("MISSING: ").append(each).append('\n'));
+        return text.append(missing.isEmpty() ? "nothing is missing\n" : "").toString();
+    }
+}

@@ -1,0 +1,240 @@
+package org.trestle.feature.jitsi.avmoderation;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.feature.jitsi.JitsiProtocolConstants;
+import org.trestle.feature.jitsi.JitsiService;
+import org.trestle.feature.jitsi.JitsiServiceContext;
+import org.trestle.feature.jitsi.JsonMeetingData;
+import org.trestle.feature.jitsi.ParticipantServiceRequest;
+import org.trestle.feature.jitsi.metadata.RoomMetadataService;
+import org.trestle.feature.muc.model.Occupant;
+import org.trestle.feature.muc.model.Role;
+import org.trestle.feature.muc.model.RoomListener;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.json.Json;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaError.Condition;
+
+/**
+ * Stores the audio and video moderation state of meetings, and notifies the affected participants. While a media type
+ * is moderated, the room metadata makes new participants start muted.
+ */
+public final class AvModerationService implements JitsiService {
+    static final String TYPE = "av_moderation";
+    private static final String START_MUTED = "startMuted";
+
+    private final RoomMetadataService metadata;
+    private @Nullable JitsiServiceContext meetings;
+    private @Nullable JsonMeetingData data;
+
+    public AvModerationService(RoomMetadataService metadata) {
+        this.metadata = metadata;
+    }
+
+    @Override
+    public String label() {
+        return "avmoderation";
+    }
+
+    @Override
+    public String type() {
+        return TYPE;
+    }
+
+    @Override
+    public void start(JitsiServiceContext all) {
+        meetings = all;
+        data = all.json("av-moderation", this::changed);
+        all.rooms().listen(new RoomListener() {
+            @Override
+            public void onJoined(BareJid room, Occupant participant, boolean isHere) {
+                if (isHere) {
+                    sendState(room, participant);
+                }
+                onPresenceChanged(room, participant, isHere);
+            }
+
+            @Override
+            public void onPresenceChanged(BareJid room, Occupant participant, boolean isHere) {
+                if (isHere && isModerator(participant)) {
+                    approve(room, participant);
+                }
+            }
+        });
+    }
+
+    private JitsiServiceContext meetings() {
+        return Objects.requireNonNull(meetings);
+    }
+
+    private JsonMeetingData data() {
+        return Objects.requireNonNull(data);
+    }
+
+    private static boolean isModerator(Occupant participant) {
+        return participant.role() == Role.MODERATOR && !participant.nick().equals(JitsiProtocolConstants.FOCUS_NICK);
+    }
+
+    /**
+     * Adds a moderator to the participants who may unmute, for each media type that is being moderated. This is also
+     * done when a participant is promoted to moderator after joining.
+     */
+    private void approve(BareJid room, Occupant moderator) {
+        Map<String, @Nullable Object> now = data().get(room);
+        String occupant = room + "/" + moderator.nick();
+        for (String media : MediaModeration.MEDIA) {
+            MediaModeration moderation = MediaModeration.of(now, media);
+            if (moderation.enabled() && !moderation.whitelist().contains(occupant)) {
+                meetings().timers().after(Duration.ZERO, () -> setApproval(room, media, occupant, true));
+            }
+        }
+    }
+
+    @Override
+    public void handle(ParticipantServiceRequest request) {
+        String media = request.element().attribute("mediaType");
+        String enable = request.element().attribute("enable");
+        String approved = request.element().attribute("jidToWhitelist");
+        String rejected = request.element().attribute("jidToBlacklist");
+        if (!request.element().name().equals(TYPE) || media == null || !MediaModeration.MEDIA.contains(media)) {
+            request.refuse(StanzaError.of(
+                    Condition.BAD_REQUEST, "expected " + TYPE + " with a mediaType: audio, video or desktop"));
+        } else if (!request.requireModerator()) {
+            return;
+        } else if (enable != null) {
+            enable(request, media, enable.equals("true"));
+        } else {
+            handleApproval(request, media, approved == null ? rejected : approved, approved != null);
+        }
+    }
+
+    private void enable(ParticipantServiceRequest request, String media, boolean enabled) {
+        BareJid room = request.room();
+        String actor = room + "/" + request.sender().nick();
+        List<String> moderators = new ArrayList<>();
+        if (enabled) {
+            meetings().rooms().occupants(room).stream()
+                    .filter(AvModerationService::isModerator)
+                    .forEach(each -> moderators.add(room + "/" + each.nick()));
+        }
+        request.reportFailure(data().chargedTo(request)
+                .change(
+                        room,
+                        now -> {
+                            MediaModeration before = MediaModeration.of(now, media);
+                            if (before.enabled() != enabled) {
+                                boolean muted = enabled ? startsMuted(room, media) : before.startMuted();
+                                new MediaModeration(enabled, actor, moderators, muted).put(now, media);
+                            }
+                        },
+                        change -> startMuted(
+                                change,
+                                room,
+                                media,
+                                enabled
+                                        || MediaModeration.of(data().get(room), media)
+                                                .startMuted())));
+    }
+
+    private boolean startsMuted(BareJid room, String media) {
+        return metadata.get(room).get(START_MUTED) instanceof Map<?, ?> now && Boolean.TRUE.equals(now.get(media));
+    }
+
+    private void startMuted(Change.Builder change, BareJid room, String media, boolean muted) {
+        metadata.change(change, room, all -> {
+            Map<String, @Nullable Object> now =
+                    all.get(START_MUTED) instanceof Map<?, ?> before ? Json.of(before) : Json.of();
+            now.put(media, muted);
+            all.put(START_MUTED, now);
+        });
+    }
+
+    private void handleApproval(
+            ParticipantServiceRequest request, String media, @Nullable String occupant, boolean allowed) {
+        BareJid room = request.room();
+        Occupant target = meetings().rooms().occupants(room).stream()
+                .filter(each -> (room + "/" + each.nick()).equals(occupant))
+                .findFirst()
+                .orElse(null);
+        if (target == null || occupant == null) {
+            request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "the meeting has no participant with this JID"));
+        } else if (MediaModeration.of(data().get(room), media).enabled()) {
+            request.reportFailure(setApproval(room, media, occupant, allowed));
+        } else if (allowed) {
+            // Moderation is off, so there is no approval to store. Only tell the participant that the moderator asks
+            // them to unmute.
+            String by = room + "/" + request.sender().nick();
+            meetings().send(this, room, target, new AvModerationNotices(room, media).approved(true, by));
+        }
+    }
+
+    private CompletionStage<Boolean> setApproval(BareJid room, String media, String occupant, boolean allowed) {
+        return data().change(room, now -> {
+            MediaModeration before = MediaModeration.of(now, media);
+            if (before.enabled()) {
+                (allowed ? before.with(occupant) : before.without(occupant)).put(now, media);
+            }
+        });
+    }
+
+    private void changed(BareJid room, Map<String, @Nullable Object> before, Map<String, @Nullable Object> after) {
+        for (String media : MediaModeration.MEDIA) {
+            MediaModeration was = MediaModeration.of(before, media);
+            MediaModeration now = MediaModeration.of(after, media);
+            if (!was.equals(now) && !after.isEmpty()) {
+                notifyChange(new AvModerationNotices(room, media), was, now);
+            }
+        }
+    }
+
+    private void notifyChange(AvModerationNotices notices, MediaModeration was, MediaModeration now) {
+        BareJid room = notices.room();
+        boolean removed = !now.whitelist().containsAll(was.whitelist());
+        if (was.enabled() != now.enabled()) {
+            meetings().send(this, room, participant -> true, notices.enabled(now));
+        }
+        if (now.enabled()) {
+            meetings()
+                    .send(
+                            this,
+                            room,
+                            participant -> participant.role() == Role.MODERATOR,
+                            notices.whitelist(now, removed));
+        }
+        if (was.enabled() && now.enabled()) {
+            meetings()
+                    .send(
+                            this,
+                            room,
+                            participant -> participant.role() != Role.MODERATOR
+                                    && was.whitelist().contains(room + "/" + participant.nick())
+                                            != now.whitelist().contains(room + "/" + participant.nick()),
+                            notices.approved(!removed, null));
+        }
+    }
+
+    /**
+     * Sends the moderation state to an occupant who has just joined. It cannot be sent earlier, because clients listen
+     * for it only once they have received their self-presence.
+     */
+    private void sendState(BareJid room, Occupant newcomer) {
+        Map<String, @Nullable Object> all = data().get(room);
+        for (String media : MediaModeration.MEDIA) {
+            MediaModeration now = MediaModeration.of(all, media);
+            AvModerationNotices notices = new AvModerationNotices(room, media);
+            if (now.enabled()) {
+                meetings().send(this, room, newcomer::equals, notices.enabled(now));
+                if (newcomer.role() == Role.MODERATOR) {
+                    meetings().send(this, room, newcomer::equals, notices.whitelist(now, false));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,34 @@
+package org.trestle.feature.jitsi.lobby;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.feature.jitsi.JitsiProtocolConstants;
+import org.trestle.feature.muc.model.Affiliation;
+import org.trestle.feature.muc.model.RoomRules;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.StanzaError;
+
+/**
+ * The rules of lobby rooms. The meeting's moderators also moderate the lobby, and waiting users do not see each other.
+ */
+record LobbyRules(LobbyService lobby) implements RoomRules {
+
+    @Override
+    public @Nullable StanzaError checkCreation(BareJid room, Jid creator) {
+        BareJid meeting = lobby.meeting(room);
+        return meeting != null && lobby.meetings().rooms().isMembersOnly(meeting)
+                ? null
+                : JitsiProtocolConstants.CREATION_RESTRICTED;
+    }
+
+    @Override
+    public Affiliation affiliation(BareJid room, Jid user) {
+        BareJid meeting = lobby.meeting(room);
+        return meeting == null ? Affiliation.NONE : lobby.meetings().rooms().affiliation(meeting, user);
+    }
+
+    @Override
+    public boolean sees(BareJid room, Jid receiver, Jid other) {
+        return affiliation(room, receiver) == Affiliation.OWNER || affiliation(room, other) == Affiliation.OWNER;
+    }
+}

@@ -1,0 +1,67 @@
+package org.trestle.feature.jitsi.metadata;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.IOException;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import org.trestle.feature.jitsi.JitsiServiceContext;
+import org.trestle.feature.jitsi.JsonMeetingData;
+import org.trestle.feature.jitsi.JsonMessage;
+import org.trestle.feature.muc.model.Occupant;
+import org.trestle.feature.muc.model.RoomRules;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.json.Json;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Login;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Service;
+
+/**
+ * Sends the room metadata to a joining participant before its self-presence. It includes the STUN and TURN servers,
+ * because the client does not request them separately.
+ */
+record MetadataOnJoinSender(RoomMetadataService service, JitsiServiceContext meetings, JsonMeetingData data)
+        implements RoomRules {
+
+    @Override
+    public List<Stanza> joinStanzas(BareJid room, Occupant newcomer) {
+        return meetings.message(service, room, newcomer, JsonMessage.of(room, json -> {
+            json.writeStringField("type", RoomMetadataService.TYPE);
+            json.writeObjectFieldStart("metadata");
+            for (var each : data.get(room).entrySet()) {
+                json.writeFieldName(each.getKey());
+                Json.write(json, each.getValue());
+            }
+            services(json, newcomer.jid());
+            json.writeEndObject();
+        }));
+    }
+
+    private void services(JsonGenerator json, Jid participant) throws IOException {
+        ExtDiscoServiceProvider offered = meetings.services(participant);
+        var logins = offered.logins(participant.bare().toString());
+        json.writeArrayFieldStart("services");
+        for (Service each : offered.services()) {
+            Login login = each.type().equals("stun") ? null : logins.of(each);
+            if (login == null && !each.type().equals("stun")) {
+                continue; // Skip a TURN server for which there are no credentials.
+            }
+            json.writeStartObject();
+            json.writeStringField("type", each.type());
+            json.writeStringField("transport", each.transport());
+            json.writeStringField("host", each.host());
+            json.writeStringField("port", Integer.toString(each.port()));
+            if (login != null) {
+                json.writeStringField("restricted", "1");
+                json.writeStringField("username", login.username());
+                json.writeStringField("password", login.password());
+                if (login.expires() != null) {
+                    json.writeStringField("expires", DateTimeFormatter.ISO_INSTANT.format(login.expires()));
+                }
+            }
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+    }
+}

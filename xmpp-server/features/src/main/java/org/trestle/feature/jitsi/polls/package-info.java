@@ -1,0 +1,8 @@
+/**
+ * Polls at {@code polls.<domain>}. Any participant can create and answer them, and joining participants receive the
+ * earlier polls.
+ */
+@NullMarked
+package org.trestle.feature.jitsi.polls;
+
+import org.jspecify.annotations.NullMarked;

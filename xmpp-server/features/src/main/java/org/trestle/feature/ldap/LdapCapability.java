@@ -1,0 +1,47 @@
+package org.trestle.feature.ldap;
+
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
+
+import java.util.concurrent.Executor;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.NodeHooks;
+import org.trestle.auth.ldap.LdapSettingsStore;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.pubsub.AccountPepDataAccess;
+
+/** Registers accounts from LDAP directories with the node. */
+public final class LdapCapability {
+    public static final Capability DECLARATION = Capability.builder()
+            .commands(LdapCommands::definitions)
+            .table("ldap-sources", CONFIGURATION)
+            .table("of-account.ldap-entry", CONFIGURATION)
+            .table("of-account.ldap-profile", DURABLE_STATE)
+            .metric(
+                    "xmpp.ldap.failures",
+                    "Logins, synchronizations and checks that could not use any server of an LDAP directory.")
+            .alarm(
+                    LdapService.LDAP_UNAVAILABLE,
+                    "A node cannot use the LDAP directory of a domain, so password logins fail. `about` is the domain.")
+            .alarm(
+                    LdapService.LDAP_SYNC_INCOMPLETE,
+                    "Some accounts, rosters or vCards do not agree with the LDAP directory, or a change needs confirmation. `about` is the domain.")
+            .build();
+
+    private LdapCapability() {}
+
+    /** @param executor runs the updates of vCards */
+    public static void install(NodeContext node, Executor executor) {
+        Cluster cluster = node.cluster();
+        AccountPepDataAccess profiles = new AccountPepDataAccess(cluster, node.store(), node.timers(), executor);
+        LdapService ldap =
+                new LdapService(cluster, node.accounts(), profiles::mergeVCard, node.timers(), node.metrics());
+
+        NodeHooks hooks = node.hooks();
+        hooks.add(new LdapCommands(cluster, ldap, node.settings()::domainNames));
+        hooks.addPasswordVerifier(ldap);
+        hooks.addAlarms(ldap);
+        hooks.addSecrets(new LdapSettingsStore(cluster.tables())::secrets);
+    }
+}

@@ -1,0 +1,209 @@
+package org.trestle.feature.mam;
+
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.store.ArchiveEntry;
+import org.trestle.store.ArchiveIdentifier;
+import org.trestle.store.StoreException;
+import org.trestle.store.StoreWrite;
+import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
+import org.trestle.xmpp.archive.ArchiveIds;
+import org.trestle.xmpp.archive.ArchivePayload;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.batch.CommitBatcher;
+import org.trestle.xmpp.feature.ArchivedOfflineMessageSink;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.MessageStorageHooks;
+import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.session.ClientSession;
+
+/**
+ * Commits messages to the archives of accounts. One log command contains the records for the sender's and the
+ * recipient's archive, the sender's sequence number and, if no session of the recipient can receive the message, an
+ * offline copy. The state machine rejects a command whose sequence number it has already seen. A message that a client
+ * resends after a failover is therefore archived and delivered only once. Thread-safe.
+ */
+final class AccountArchiveStore implements AutoCloseable {
+
+    private final FeatureServices services;
+    private final MessageStorageHooks storedMessages;
+    private final Tables tables;
+    private final BackgroundTaskHealth cleanup;
+    private final EndedSenderCleaner endedSenders;
+    private final long submitter = new SecureRandom().nextLong();
+
+    /**
+     * The commits in flight that store an offline copy of an already archived message, keyed by the log index of that
+     * message.
+     */
+    private final Map<Long, CompletionStage<?>> lateCopies = new ConcurrentHashMap<>();
+
+    AccountArchiveStore(FeatureServices services, MessageStorageHooks storedMessages) {
+        this.services = services;
+        this.storedMessages = storedMessages;
+        this.tables = services.cluster().tables();
+        this.cleanup = new BackgroundTaskHealth("archive-senders", services.registry());
+        this.endedSenders = new EndedSenderCleaner(services.cluster(), services.timers(), cleanup);
+    }
+
+    /** Returns whether this server process submitted the archived message that has this routing information. */
+    boolean isOwn(ArchivedMessageRoutingInfo notice) {
+        return notice.submitter() == submitter;
+    }
+
+    /**
+     * Adds a message to the next batch of commits of the sender's event loop. Must be called on that loop.
+     *
+     * @param author the sender's account, or null if the sender does not archive the message
+     * @param recipient the recipient's account, or null if the recipient does not archive the message
+     * @param onFailure runs on that loop if the commit fails, before the returned future completes
+     * @return a future that completes normally on that loop when the commit has succeeded or failed
+     * @throws StoreException if the store refuses the message
+     */
+    CompletableFuture<Void> submit(
+            Message message,
+            Endpoint sender,
+            @Nullable BareJid author,
+            @Nullable BareJid recipient,
+            Consumer<Throwable> onFailure) {
+        Change.Builder change = Change.of();
+        String offlineId = null;
+        Runnable release = null;
+        ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
+        if (recipient != null && copies != null && !hasSessionFor(message, recipient)) {
+            String id = ArchiveIds.generate(services.timers().now().toEpochMilli());
+            release = copies.addTo(change, recipient, ArchiveIds.stamped(message, recipient, id));
+            offlineId = release == null ? null : id;
+        }
+        try {
+            write(message, sender, author, recipient, offlineId).addTo(change);
+        } catch (StoreException refused) {
+            if (release != null) {
+                release.run();
+            }
+            throw refused;
+        }
+        if (sender instanceof ClientSession session && session.isResumable()) {
+            ArchiveDeduplicationTable.requireNew(
+                    change,
+                    session.address(),
+                    session.id(),
+                    ArchiveDeduplicationTable.ACCOUNTS,
+                    session.sequenceNumber());
+        } else if (sender.priority() == Priority.ANONYMOUS && sender.isResumable()) {
+            ArchiveDeduplicationTable.requireNewOnStream(change, sender.sequenceId(), sender.sequenceNumber());
+        }
+        Change built = change.build();
+        Runnable afterCommit = release;
+        return services.delivery()
+                .commits()
+                .add(sender.loop(), CommitBatcher.Kind.ARCHIVED, () -> commit(built, sender, afterCommit))
+                .exceptionally(failure -> {
+                    onFailure.accept(failure);
+                    return null;
+                });
+    }
+
+    private boolean hasSessionFor(Message message, BareJid account) {
+        return RouteHooks.hasRecipient(message, services.cluster().directory().bindings(account.toString()));
+    }
+
+    /**
+     * Builds the store operations that archive a message for its sender and its recipient.
+     *
+     * @param offlineId the archive ID that the message's offline copy already carries. The recipient's archive must
+     *     store the message under the same ID. If null, the store chooses the ID.
+     */
+    private StoreWrite write(
+            Message message,
+            Endpoint sender,
+            @Nullable BareJid author,
+            @Nullable BareJid recipient,
+            @Nullable String offlineId) {
+        ArchivedMessageRoutingInfo notice = new ArchivedMessageRoutingInfo(
+                submitter,
+                sender.priority(),
+                recipient != null,
+                author != null,
+                sender instanceof ClientSession,
+                offlineId != null);
+        StoreWrite write = services.store().write().notice(ArchivedMessageRoutingInfo.TOPIC, notice.encode());
+        write.sentBy(sender.principal());
+        byte[] payload = ArchivePayload.encode(message);
+        List<ArchiveEntry> entries = new ArrayList<>(2);
+        if (recipient != null) {
+            ArchiveEntry entry = new ArchiveEntry(
+                    ArchiveIdentifier.messagesOf(recipient.toString()), String.valueOf(message.from()));
+            if (offlineId == null) {
+                entries.add(entry);
+            } else {
+                write.importRecord(entry, offlineId, Long.MAX_VALUE, payload);
+            }
+        }
+        if (author != null && !author.equals(recipient)) {
+            entries.add(
+                    new ArchiveEntry(ArchiveIdentifier.messagesOf(author.toString()), String.valueOf(message.to())));
+        }
+        return entries.isEmpty() ? write : write.append(entries, payload);
+    }
+
+    private CompletionStage<Void> commit(Change change, Endpoint sender, @Nullable Runnable afterCommit) {
+        CompletionStage<Tables.Outcome> written;
+        try {
+            written = sender.commit(tables, change);
+        } catch (IllegalArgumentException tooLarge) {
+            written = CompletableFuture.failedFuture(tooLarge);
+        }
+        if (afterCommit != null) {
+            written = written.whenComplete((outcome, failed) -> afterCommit.run());
+        }
+        return written.thenCompose(outcome -> {
+            CompletionStage<?> copy = lateCopies.isEmpty() ? null : lateCopies.get(outcome.index());
+            return copy == null ? CompletableFuture.completedFuture(null) : copy.handle((done, failed) -> null);
+        });
+    }
+
+    /**
+     * Stores an offline copy of an archived message, in a separate commit. This is needed if no session of the
+     * recipient could receive the message when its log entry was applied. The sender's stanza is not acknowledged until
+     * the copy's commit has finished. Runs on the thread that applies the log.
+     */
+    void addOfflineCopy(long index, BareJid account, Message message) {
+        ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
+        if (copies != null) {
+            CompletionStage<?> added = copies.add(account, message);
+            lateCopies.put(index, added);
+            added.whenComplete((done, failed) -> lateCopies.remove(index));
+        }
+    }
+
+    /**
+     * Deletes the archived and offline messages of an account that no longer exists. Messages that were in flight
+     * during the account's deletion are stored after it, and a new account with the same name must not see them.
+     */
+    void deleteOrphans(BareJid account) {
+        cleanup.watch(services.store().write().deleteOwner(account.toString()).commit());
+        ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
+        if (copies != null) {
+            copies.discard(account, (id, time) -> true);
+        }
+    }
+
+    @Override
+    public void close() {
+        endedSenders.close();
+    }
+}

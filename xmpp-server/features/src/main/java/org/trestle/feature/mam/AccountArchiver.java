@@ -1,0 +1,113 @@
+package org.trestle.feature.mam;
+
+import io.micrometer.core.instrument.Counter;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.store.StoreException;
+import org.trestle.xmpp.archive.ArchiveResults;
+import org.trestle.xmpp.archive.ArchiveRules;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
+import org.trestle.xmpp.route.DomainKind;
+import org.trestle.xmpp.route.MessageArchiver;
+import org.trestle.xmpp.session.ClientSession;
+
+/**
+ * Commits the messages that must be stored in the archives of accounts. If a message cannot be archived, its sender
+ * gets an error.
+ */
+final class AccountArchiver implements MessageArchiver {
+    private final FeatureContext context;
+    private final ArchivePolicy policy;
+    private final AccountArchiveStore store;
+    private final Counter refused;
+
+    AccountArchiver(FeatureContext context, ArchivePolicy policy, AccountArchiveStore store) {
+        this.context = context;
+        this.policy = policy;
+        this.store = store;
+        this.refused = context.services().registry().counter("xmpp.archive.refused");
+    }
+
+    @Override
+    public boolean hasArchive(BareJid account) {
+        return policy.hasArchive(account);
+    }
+
+    @Override
+    public boolean isArchivedByRecipient(Message message, Jid from, Priority sender) {
+        Jid to = message.to();
+        return to != null
+                && policy.isEnabled()
+                && ArchiveRules.isArchivable(message)
+                && policy.recipientArchives(message, to, from, sender);
+    }
+
+    @Override
+    public Takeover archive(Message message, Endpoint sender, DomainKind kind) {
+        Jid to = message.to();
+        Jid from = message.from();
+        boolean isClient = sender instanceof ClientSession;
+        if (to == null
+                || from == null
+                || kind == DomainKind.SERVICE
+                || (isClient && (sender.priority() == Priority.ANONYMOUS || !from.equals(sender.address())))
+                || !policy.isEnabled()
+                || !ArchiveRules.isArchivable(message)) {
+            return Takeover.NONE;
+        }
+        BareJid recipient =
+                kind == DomainKind.ACCOUNTS && policy.recipientArchives(message, to, from, sender.priority())
+                        ? (BareJid) to.bare()
+                        : null;
+        BareJid author = isClient && sender.priority() == Priority.ACCOUNT ? (BareJid) from.bare() : null;
+        if (author != null && !policy.senderArchives(author, to, kind, recipient != null)) {
+            author = null;
+        }
+        return recipient == null && author == null ? Takeover.NONE : submit(message, sender, author, recipient);
+    }
+
+    private Takeover submit(Message message, Endpoint sender, @Nullable BareJid author, @Nullable BareJid recipient) {
+        CompletableFuture<Void> committed;
+        try {
+            committed = store.submit(
+                    message, sender, author, recipient, failure -> onFailure(message, sender, recipient, failure));
+        } catch (StoreException full) {
+            refuse(message, ArchiveResults.error(full));
+            return Takeover.ALL;
+        }
+        sender.deferAckUntil(committed);
+        sender.pending(message, committed);
+        return recipient == null ? Takeover.SENT_CARBONS : Takeover.ALL;
+    }
+
+    /** Handles a commit that has failed, and therefore has no effect. Runs on the sender's event loop. */
+    private void onFailure(Message message, Endpoint sender, @Nullable BareJid recipient, Throwable failure) {
+        if (sender.willResend()) {
+            return;
+        }
+        // If the sender has disconnected, it cannot receive an error. Instead, route the message again once this node
+        // is back in service.
+        if (recipient != null && sender.isClosed() && context.router().routeWhenServing(message)) {
+            return;
+        }
+        refuse(
+                message,
+                CommitFailureStanzaErrors.error(failure, "the cluster could not archive this message; try again"));
+    }
+
+    private void refuse(Message message, StanzaError error) {
+        refused.increment();
+        Stanza reply = error.error(message);
+        if (reply != null) {
+            context.router().route(reply, null);
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package org.trestle.feature.muc.model;
+
+import org.trestle.auth.accounts.AccountIdentity;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.protocol.jid.Jid;
+
+/**
+ * One session in a room.
+ *
+ * @param primary whether this is the primary session. An account can join with several sessions under one nickname; other
+ *     occupants see only the presence of the primary one.
+ * @param jid the real JID
+ * @param session the ID of the client session or component connection
+ * @param presence the content of the last presence, without the elements that the room adds
+ * @param version the version of the occupant's row
+ * @param identity the {@link AccountIdentity} of the real JID when the session joined
+ */
+public record Occupant(
+        String nick,
+        boolean primary,
+        Jid jid,
+        String session,
+        Role role,
+        byte[] presence,
+        long version,
+        long identity) {
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
+    /**
+     * Separates the nickname from the session ID in the key of a secondary session. No nickname contains this
+     * character.
+     */
+    private static final char SESSION_SEPARATOR = '\n';
+
+    /**
+     * Returns the part of the row's key that follows the room JID. For the primary session of a nickname, this is the
+     * nickname alone; for any further session, it also contains the session ID.
+     */
+    public String keySuffix() {
+        return primary ? nick : nick + SESSION_SEPARATOR + session;
+    }
+
+    public Occupant primary(boolean now) {
+        return new Occupant(nick, now, jid, session, role, presence, version, identity);
+    }
+
+    public Occupant with(Role other) {
+        return new Occupant(nick, primary, jid, session, other, presence, version, identity);
+    }
+
+    public Occupant with(byte[] other) {
+        return new Occupant(nick, primary, jid, session, role, other, version, identity);
+    }
+
+    public Occupant withNickname(String other) {
+        return new Occupant(other, true, jid, session, role, presence, version, identity);
+    }
+
+    public byte[] encode() {
+        return FORMAT.write(out -> {
+            out.writeUTF(jid.toString());
+            out.writeUTF(session);
+            out.writeUTF(role.value());
+            out.writeInt(presence.length);
+            out.write(presence);
+            // The identity is optional: rows of older releases end before it.
+            if (identity != AccountIdentity.NONE) {
+                out.writeLong(identity);
+            }
+        });
+    }
+
+    public static Occupant decode(String keySuffix, Row row) {
+        int separator = keySuffix.indexOf(SESSION_SEPARATOR);
+        String nick = separator < 0 ? keySuffix : keySuffix.substring(0, separator);
+        return FORMAT.read(row.value(), in -> {
+            Jid jid = Jid.of(in.readUTF());
+            String session = in.readUTF();
+            Role role = Role.of(in.readUTF());
+            byte[] presence = in.readNBytes(in.readInt());
+            long identity = in.available() > 0 ? in.readLong() : AccountIdentity.NONE;
+            return new Occupant(
+                    nick,
+                    separator < 0,
+                    jid,
+                    session,
+                    role == null ? Role.VISITOR : role,
+                    presence,
+                    row.version(),
+                    identity);
+        });
+    }
+}

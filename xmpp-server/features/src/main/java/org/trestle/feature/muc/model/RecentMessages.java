@@ -1,0 +1,121 @@
+package org.trestle.feature.muc.model;
+
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/**
+ * Detects duplicates among the recent messages of one session in a room. It remembers their sequence numbers, and
+ * hashes of the messages that have no number. Written on the thread that applies the log; any thread may read it.
+ */
+final class RecentMessages {
+    /**
+     * The number of recent messages per session that are remembered for duplicate detection. It is larger than the
+     * number of unacknowledged stanzas that a client may resend.
+     */
+    private static final int WINDOW_MESSAGES = 128;
+
+    /** A ring buffer of the most recent values. The value 0 marks an empty slot. */
+    private static final class Ring {
+        private static final AtomicLongArray EMPTY = new AtomicLongArray(WINDOW_MESSAGES);
+
+        /**
+         * The slots of the ring, allocated on first use. This saves memory, because most sessions use only one of their
+         * two rings (sequence numbers and message hashes).
+         */
+        private volatile AtomicLongArray values = EMPTY;
+
+        private final AtomicInteger next = new AtomicInteger();
+
+        void add(long value) {
+            if (isEmpty()) {
+                values = new AtomicLongArray(WINDOW_MESSAGES);
+            }
+            values.set(Math.floorMod(next.getAndIncrement(), WINDOW_MESSAGES), value);
+        }
+
+        /** Returns the newest value, or 0 if the ring is empty. */
+        long newest() {
+            return values.get(Math.floorMod(next.get() - 1, WINDOW_MESSAGES));
+        }
+
+        boolean isEmpty() {
+            return values.get(0) == 0;
+        }
+
+        /** Returns the oldest value, or 0 until the ring is full. */
+        long oldest() {
+            return values.get(Math.floorMod(next.get(), WINDOW_MESSAGES));
+        }
+
+        boolean contains(long value) {
+            for (int i = 0; i < WINDOW_MESSAGES; i++) {
+                if (values.get(i) == value) {
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
+
+    private final Ring numbers = new Ring();
+    private final Ring hashes = new Ring();
+    /**
+     * How many of the session's next messages must still be checked for duplicates. Duplicates occur only after the
+     * session has moved to another node, so each move restarts this countdown. Used only on the thread that applies the
+     * log.
+     */
+    private int remainingChecks;
+
+    private static long hash(String id, byte[] content) {
+        long hash = ((long) id.hashCode() << 32) | (Arrays.hashCode(content) & 0xffff_ffffL);
+        return hash == 0 ? 1 : hash;
+    }
+
+    /**
+     * Records that the session has resumed on another node. The client resends its unacknowledged messages there, and
+     * the previous node may still commit the same messages.
+     */
+    void sessionMoved() {
+        remainingChecks = 2 * WINDOW_MESSAGES;
+    }
+
+    /** Records the next message in log order. Returns false if it is a duplicate. */
+    boolean isNew(int number, String id, byte[] content) {
+        if (remainingChecks > 0) {
+            if (contains(number, id, content)) {
+                return false;
+            }
+            remainingChecks--;
+        }
+        if (number != 0) {
+            numbers.add(number);
+        } else if (!id.isEmpty()) {
+            hashes.add(hash(id, content));
+        }
+        return true;
+    }
+
+    /** Returns the sequence number of the last message in the log, or 0 if there is none. */
+    int lastNumber() {
+        return (int) numbers.newest();
+    }
+
+    /**
+     * Returns whether the message is a duplicate, by its sequence number or by the hash of its ID and content. The hash
+     * is checked even if the message has a number, because the original may have been committed by a node of an older
+     * release, which stores no numbers.
+     */
+    boolean contains(int number, String id, byte[] content) {
+        return (number != 0 && contains(number)) || (!hashes.isEmpty() && hashes.contains(hash(id, content)));
+    }
+
+    /**
+     * Returns whether the sequence number has been seen. A number older than all remembered ones counts as seen.
+     * Numbers wrap around, so they are compared by subtraction.
+     */
+    private boolean contains(int number) {
+        int oldest = (int) numbers.oldest();
+        return numbers.contains(number) || (oldest != 0 && number - oldest < 0);
+    }
+}

@@ -1,0 +1,380 @@
+package org.trestle.feature.muc.protocol;
+
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.feature.muc.model.Affiliation;
+import org.trestle.feature.muc.model.HistoryRequest;
+import org.trestle.feature.muc.model.LiveRoom;
+import org.trestle.feature.muc.model.MucElements;
+import org.trestle.feature.muc.model.Occupant;
+import org.trestle.feature.muc.model.Role;
+import org.trestle.feature.muc.model.Room;
+import org.trestle.feature.muc.model.RoomConfig;
+import org.trestle.feature.muc.model.RoomEvent;
+import org.trestle.feature.muc.model.RoomEvent.Joined;
+import org.trestle.feature.muc.model.RoomEvent.Left;
+import org.trestle.feature.muc.model.RoomEvent.PresenceChanged;
+import org.trestle.feature.muc.model.RoomEvent.Reason;
+import org.trestle.feature.muc.model.RoomEventSourceStanza;
+import org.trestle.feature.muc.model.RoomException;
+import org.trestle.feature.muc.model.RoomPrivacySettings;
+import org.trestle.feature.muc.model.RoomRules;
+import org.trestle.feature.muc.store.BatchedRoomDeleter;
+import org.trestle.feature.muc.store.ReservedNicknames;
+import org.trestle.feature.muc.store.RoomLimits;
+import org.trestle.feature.muc.store.RoomMemoryQuotaCalculator;
+import org.trestle.feature.muc.store.RoomStore;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Payload;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
+
+/** Handles joining a room, presence updates, nickname changes and leaving (XEP-0045 7.2, 7.6, 7.7, 7.14). */
+public final class RoomPresenceHandler {
+    private final RoomStore store;
+    private final ReservedNicknames names;
+    private final RemoteOccupantLimiter remoteOccupants;
+    private final SecureRandom random = new SecureRandom();
+
+    public RoomPresenceHandler(RoomStore store, ReservedNicknames names, RemoteOccupantLimiter remoteOccupants) {
+        this.remoteOccupants = remoteOccupants;
+        this.store = store;
+        this.names = names;
+    }
+
+    /**
+     * Handles available presence from a joining user or an occupant. Returns null if the sender has been removed from
+     * the room but is still sending presence updates.
+     */
+    @Nullable
+    Change available(LiveRoom live, Presence presence, String session, String nick, long now) throws RoomException {
+        RoomLimits.presence(presence.payload());
+        Element x = presence.child("x", MucElements.NAMESPACE);
+        Occupant known = live.occupantOf(session);
+        if (known == null && x == null && live.hasExpelled(session)) {
+            return null;
+        }
+        if (known == null) {
+            try {
+                return join(live, presence, session, nick, x, now);
+            } catch (RoomException refused) {
+                throw new RoomException(store.rules(live).refusal(live.address(), presence, refused.error()));
+            }
+        }
+        Occupant present = known.with(presenceContent(live, presence));
+        RoomEventSourceStanza origin = RoomEventSourceStanza.of(presence, session);
+        if (!nick.equals(known.nick())) {
+            return rename(live, known, present.withNickname(nick), origin);
+        }
+        Change.Builder change = Change.of();
+        store.put(change, live, present, known.version());
+        if (x != null) {
+            // An occupant that sends the MUC element again is rejoining, so send it the room's state again.
+            store.publish(change, live, List.of(new Joined(session, List.of(), HistoryRequest.of(x, now))), origin);
+        } else if (known.primary()) {
+            store.publish(change, live, List.of(new PresenceChanged(nick, List.of(), Reason.NONE)), origin);
+        }
+        return change.build();
+    }
+
+    private byte[] presenceContent(LiveRoom live, Presence presence) {
+        return store.rules(live)
+                .presence(live.address(), RoomStanzaDispatcher.from(presence), MucElements.sanitizedContent(presence));
+    }
+
+    private Change join(LiveRoom live, Presence presence, String session, String nick, @Nullable Element x, long now)
+            throws RoomException {
+        Jid from = RoomStanzaDispatcher.from(presence);
+        Change.Builder change = Change.of();
+        RoomRules rules = store.rules(live);
+        RoomException.ifPresent(rules.checkNickname(live.address(), nick, from));
+        remoteOccupants.checkJoin(live, from, session);
+        checkNickname(live, nick, from);
+        Room last = live.room();
+        Room before = store.isAbandoned(live) ? null : last;
+        store.limits().checkRooms(live, from, session, before == null);
+        List<Integer> codes = List.of();
+        Room room;
+        if (before == null) {
+            RoomException.ifPresent(rules.checkCreation(live.address(), from));
+            room = rules.areMeetings()
+                    ? withRuleAffiliation(rules, live, newRoom(from, false, RoomConfig.MEETING, last), from)
+                    // A client that omits the MUC element gets an unlocked room with the default configuration
+                    // (XEP-0045 10.1.2).
+                    : newRoom(from, x != null, RoomConfig.DEFAULT, last);
+            String subject = rules.subject(live.address());
+            if (subject != null) {
+                room = room.with(new Room.Subject("", subject(subject), now));
+            }
+            Change.Builder more = Change.of();
+            rules.onCreated(more, live.address(), now);
+            if (!rules.areMeetings()) {
+                RoomMemoryQuotaCalculator.setCreator(more, live.address(), from);
+            }
+            store.create(change, live, more.build());
+            codes = List.of(201);
+        } else {
+            room = withRuleAffiliation(rules, live, before, from);
+            admit(live, room, from, nick, x);
+            if (room.config().membersOnly() && !room.affiliation(from).atLeast(Affiliation.MEMBER)) {
+                // A non-member who was admitted by password becomes a member.
+                room = room.with(from.bare().toString(), Affiliation.MEMBER);
+            }
+        }
+        Occupant holder = live.byNickname(nick);
+        // Find an old session that this join replaces. A client can reconnect with the same full JID before the room
+        // has noticed that its old session ended. For a service account, such as the Jitsi focus, the same bare JID is
+        // enough.
+        Occupant staleSession = live.sessions(nick).stream()
+                .filter(each -> each.jid().equals(from)
+                        || (rules.isServiceAccount(from) && each.jid().bare().equals(from.bare())))
+                .findFirst()
+                .orElse(null);
+        RoomException.when(
+                holder != null && !holder.jid().bare().equals(from.bare()),
+                Condition.CONFLICT,
+                "this nickname is already in use in this room");
+        // If the room is nearly full, also rewrite the room's row, so that concurrent joins conflict. A join that loses
+        // the conflict is retried, and then checks the occupant limit again.
+        boolean contended =
+                before != null && staleSession == null && store.limits().checkOccupants(live, room, from);
+        if (contended || !room.equals(before)) {
+            store.put(change, live, room);
+        }
+        boolean first = staleSession == null ? holder == null : staleSession.primary();
+        Role role = holder == null
+                ? room.affiliation(from).defaultRole(room.config().moderated())
+                : holder.role();
+        store.put(
+                change,
+                live,
+                new Occupant(
+                        nick, first, from, session, role, presenceContent(live, presence), 0, store.identityOf(from)),
+                staleSession == null || !first ? Change.ABSENT : staleSession.version());
+        if (staleSession != null && !first) {
+            store.delete(change, live, staleSession);
+        }
+        store.publish(
+                change,
+                live,
+                List.of(new Joined(session, codes, HistoryRequest.of(x, now))),
+                RoomEventSourceStanza.of(presence, session));
+        return change.build();
+    }
+
+    /**
+     * Returns the room with the joining user's affiliation set as the {@link RoomRules} require. A service account
+     * becomes an owner.
+     */
+    private static Room withRuleAffiliation(RoomRules rules, LiveRoom live, Room room, Jid from) {
+        Affiliation due = rules.isServiceAccount(from) ? Affiliation.OWNER : rules.affiliation(live.address(), from);
+        return due == null || due == room.affiliation(from)
+                ? room
+                : room.with(from.bare().toString(), due);
+    }
+
+    /**
+     * Creates a room. If an empty temporary room still exists at this address, {@code last} is that room, and the new
+     * room replaces it. Otherwise {@code last} is null.
+     */
+    private Room newRoom(Jid owner, boolean locked, RoomConfig config, @Nullable Room last) {
+        byte[] salt = new byte[16];
+        random.nextBytes(salt);
+        return new Room(
+                config,
+                RoomPrivacySettings.DEFAULT,
+                Map.of(owner.bare().toString(), Affiliation.OWNER),
+                locked,
+                HexFormat.of().formatHex(salt),
+                null,
+                last == null ? Change.ABSENT : last.version());
+    }
+
+    /** Refuses a user who may not join (XEP-0045 7.2.5 to 7.2.11). */
+    private void admit(LiveRoom live, Room room, Jid from, String nick, @Nullable Element x) throws RoomException {
+        Affiliation affiliation = room.affiliation(from);
+        RoomConfig config = room.config();
+        boolean isAdmin = affiliation.atLeast(Affiliation.ADMIN);
+        RoomRules rules = store.rules(live);
+        RoomException.when(
+                room.locked() && affiliation != Affiliation.OWNER,
+                Condition.ITEM_NOT_FOUND,
+                "this room is locked until its owner has configured it");
+        RoomException.when(affiliation == Affiliation.OUTCAST, Condition.FORBIDDEN, "you are banned from this room");
+        Element given = x == null ? null : x.child("password", MucElements.NAMESPACE);
+        boolean passwordMatches = given != null && given.text().equals(config.password());
+        // If a meeting has both a lobby (members-only) and a password, either one is enough to enter: a user admitted
+        // from the lobby needs no password, and a user with the password skips the lobby.
+        boolean either = rules.areMeetings()
+                && config.membersOnly()
+                && !config.password().isEmpty();
+        RoomException.when(
+                config.membersOnly() && !affiliation.atLeast(Affiliation.MEMBER) && !(either && passwordMatches),
+                Condition.REGISTRATION_REQUIRED,
+                "only members may join this room");
+        RoomException.when(
+                !config.password().isEmpty() && affiliation != Affiliation.OWNER && !passwordMatches && !either,
+                Condition.NOT_AUTHORIZED,
+                "the password for this room is missing or wrong");
+        RoomException.when(
+                config.maxOccupants() > 0
+                        && live.byNickname(nick) == null
+                        && live.primaryOccupants().stream()
+                                        .filter(each -> !rules.isServiceAccount(each.jid()))
+                                        .count()
+                                >= config.maxOccupants()
+                        && !isAdmin,
+                Condition.SERVICE_UNAVAILABLE,
+                "this room is full");
+    }
+
+    private Change rename(LiveRoom live, Occupant known, Occupant present, RoomEventSourceStanza origin)
+            throws RoomException {
+        Room room = room(live);
+        RoomException.ifPresent(store.rules(live).checkNickname(live.address(), present.nick(), known.jid()));
+        checkNickname(live, present.nick(), known.jid());
+        RoomException.when(
+                store.rules(live).areMeetings(), Condition.NOT_ALLOWED, "nicknames cannot be changed in a meeting");
+        Occupant holder = live.byNickname(present.nick());
+        RoomException.when(
+                holder != null && !holder.jid().bare().equals(known.jid().bare()),
+                Condition.CONFLICT,
+                "this nickname is already in use in this room");
+        Change.Builder change = Change.of();
+        boolean nicknameRetained = remove(change, live, known);
+        // If another session of the same account already uses the new nickname, this session shares the nickname and
+        // takes that session's role, just as when joining (XEP-0045 7.6).
+        store.put(
+                change, live, holder == null ? present : present.primary(false).with(holder.role()), Change.ABSENT);
+        List<RoomEvent> events = new ArrayList<>(departureEvents(
+                known, nicknameRetained, room.affiliation(known.jid()), List.of(303), present.nick(), new byte[0]));
+        events.add(new PresenceChanged(present.nick(), List.of(), Reason.NONE));
+        store.publish(change, live, events, origin);
+        return change.build();
+    }
+
+    private void checkNickname(LiveRoom live, String nick, Jid user) throws RoomException {
+        String visible = ReservedNicknames.visibleForm(nick);
+        RoomException.when(visible.isEmpty(), Condition.JID_MALFORMED, "the nickname must contain a visible character");
+        RoomException.when(
+                live.occupants().stream()
+                        .anyMatch(each -> !each.nick().equals(nick)
+                                && !each.jid().bare().equals(user.bare())
+                                && ReservedNicknames.visibleForm(each.nick()).equals(visible)),
+                Condition.CONFLICT,
+                "this nickname looks too similar to that of another occupant");
+        RoomException.when(
+                names.isTaken(live.address(), nick, user),
+                Condition.CONFLICT,
+                "this nickname is reserved by a member of this room; choose another one");
+    }
+
+    static Room room(LiveRoom live) throws RoomException {
+        return RoomException.ifNull(live.room(), Condition.ITEM_NOT_FOUND, "there is no such room");
+    }
+
+    /**
+     * Removes an occupant who leaves or is removed. Returns null if the session is not in the room.
+     *
+     * @param content the content of the unavailable presence
+     */
+    public @Nullable Change leave(
+            LiveRoom live, String session, byte[] content, List<Integer> codes, RoomEventSourceStanza origin) {
+        Occupant gone = live.occupantOf(session);
+        if (gone == null) {
+            return null;
+        }
+        Room room = live.room();
+        Change.Builder change = Change.of();
+        boolean nicknameRetained = remove(change, live, gone);
+        if (room != null
+                && !room.config().persistent()
+                && live.occupants().size() == 1
+                && !store.rules(live).keepsEmptyRoom(live.address())) {
+            store.delete(change, live, room);
+        }
+        Affiliation affiliation = room == null ? Affiliation.NONE : room.affiliation(gone.jid());
+        store.publish(change, live, departureEvents(gone, nicknameRetained, affiliation, codes, "", content), origin);
+        return change.build();
+    }
+
+    /**
+     * Returns the events for a session that leaves a room or gives up its nickname. If the session was the visible
+     * (primary) one and another session shares the nickname, an additional event broadcasts that other session's
+     * presence.
+     */
+    private static List<RoomEvent> departureEvents(
+            Occupant gone,
+            boolean nicknameRetained,
+            Affiliation affiliation,
+            List<Integer> codes,
+            String renamed,
+            byte[] content) {
+        Left departureEvents = new Left(gone, nicknameRetained, affiliation, codes, Reason.NONE, renamed, content, "");
+        return nicknameRetained && gone.primary()
+                ? List.of(departureEvents, new PresenceChanged(gone.nick(), List.of(), Reason.NONE))
+                : List.of(departureEvents);
+    }
+
+    /**
+     * Removes one session from the room. Returns whether another session shares its nickname. If the removed session
+     * was the one whose presence the other occupants see (the primary session), the remaining session takes its place.
+     */
+    private boolean remove(Change.Builder change, LiveRoom live, Occupant gone) {
+        Occupant successor = live.sessions(gone.nick()).stream()
+                .filter(each -> !each.session().equals(gone.session()))
+                .findFirst()
+                .orElse(null);
+        if (successor == null || !gone.primary()) {
+            store.delete(change, live, gone);
+        } else {
+            store.delete(change, live, successor);
+            store.put(change, live, successor.primary(true), gone.version());
+        }
+        return successor != null;
+    }
+
+    /**
+     * Destroys the room and removes all occupants (XEP-0045 10.9). {@code more} is the {@code destroy} element, which
+     * may name an alternate room.
+     */
+    public Change destroy(LiveRoom live, Room room, Element more) {
+        Change.Builder change = Change.of();
+        destroy(change, live, room, more);
+        return change.build();
+    }
+
+    public void destroy(Change.Builder change, LiveRoom live, Room room, Element more) {
+        store.delete(change, live, room);
+        BatchedRoomDeleter.evict(change, live.address().toString(), live.occupants(), more.toString());
+    }
+
+    public static byte[] subject(String text) {
+        return Payload.of(Element.of("subject", Namespaces.CLIENT).text(text).build())
+                .bytes();
+    }
+
+    /** Returns the unavailable presence for a client that wrongly believes it is in a room (XEP-0045 7.2.1). */
+    static Presence gone(FullJid occupant, Jid recipient) {
+        Element item = Element.of("item", MucElements.USER)
+                .attribute("affiliation", Affiliation.NONE.value())
+                .attribute("role", Role.NONE.value())
+                .child("reason", "you are not in this room; join it again")
+                .build();
+        return Presence.of(
+                Presence.Type.UNAVAILABLE, occupant, recipient, MucElements.user(item, List.of(110, 307, 333), null));
+    }
+
+    static StanzaError notAnOccupant() {
+        return StanzaError.of(Condition.NOT_ACCEPTABLE, "you are not in this room");
+    }
+}

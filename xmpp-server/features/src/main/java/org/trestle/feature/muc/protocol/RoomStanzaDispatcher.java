@@ -1,0 +1,360 @@
+package org.trestle.feature.muc.protocol;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.time.Timers;
+import org.trestle.feature.muc.commit.JoinScheduler;
+import org.trestle.feature.muc.commit.RoomCommitter;
+import org.trestle.feature.muc.model.LiveRoom;
+import org.trestle.feature.muc.model.MucElements;
+import org.trestle.feature.muc.model.Occupant;
+import org.trestle.feature.muc.model.Room;
+import org.trestle.feature.muc.model.RoomEventSourceStanza;
+import org.trestle.feature.muc.model.RoomException;
+import org.trestle.feature.muc.store.BanReasonStore;
+import org.trestle.feature.muc.store.ReservedNicknames;
+import org.trestle.feature.muc.store.RoomStore;
+import org.trestle.protocol.form.DataForm;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Payload;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
+import org.trestle.xmpp.archive.ArchiveRequest;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.order.StanzaPath;
+import org.trestle.xmpp.session.ClientSession;
+
+/**
+ * Dispatches the stanzas that are addressed to a room service, a room or an occupant. Runs on the sender's event loop.
+ */
+public final class RoomStanzaDispatcher {
+    /** The error conditions with which a server or client reports that an occupant is unreachable (XEP-0045 18.2). */
+    private static final Set<Condition> GONE = EnumSet.of(
+            Condition.GONE,
+            Condition.ITEM_NOT_FOUND,
+            Condition.RECIPIENT_UNAVAILABLE,
+            Condition.REDIRECT,
+            Condition.REMOTE_SERVER_NOT_FOUND,
+            Condition.REMOTE_SERVER_TIMEOUT,
+            Condition.SERVICE_UNAVAILABLE,
+            Condition.JID_MALFORMED);
+
+    private final RoomStore store;
+    private final List<RoomExtension> extensions;
+    private final RoomCommitter committer;
+    private final JoinScheduler joins;
+    private final RoomPresenceHandler presenceHandler;
+    private final RoomMessageHandler messageHandler;
+    private final RoomFormDispatcher forms;
+    private final RoomIqHandler queries;
+    private final StanzaRouter router;
+    private final Timers timers;
+
+    /** @param extensions a thread-safe list to which features may still add */
+    public RoomStanzaDispatcher(
+            RoomStore store,
+            List<RoomExtension> extensions,
+            RoomCommitter committer,
+            JoinScheduler joins,
+            RoomPresenceHandler presenceHandler,
+            ReservedNicknames names,
+            BanReasonStore banReasons,
+            StanzaRouter router,
+            Timers timers) {
+        InviteAndAffiliationMessages notices = new InviteAndAffiliationMessages(store, extensions);
+        RoomAdminHandler adminHandler = new RoomAdminHandler(store, notices, names, banReasons);
+        RoomOwnerHandler ownerHandler = new RoomOwnerHandler(store, notices, presenceHandler, adminHandler);
+        RoomRegistrationHandler registration = new RoomRegistrationHandler(store, names, adminHandler);
+        this.store = store;
+        this.extensions = extensions;
+        this.committer = committer;
+        this.joins = joins;
+        this.presenceHandler = presenceHandler;
+        this.messageHandler = new RoomMessageHandler(store, notices, router);
+        this.forms = new RoomFormDispatcher(new VoiceRequestHandler(adminHandler), registration);
+        this.queries = new RoomIqHandler(
+                store, extensions, committer, adminHandler, ownerHandler, names, registration, router);
+        this.router = router;
+        this.timers = timers;
+    }
+
+    static Jid from(Stanza stanza) {
+        Jid from = stanza.from();
+        if (from == null) {
+            throw new IllegalArgumentException("a stanza for a room must have a sender");
+        }
+        return from;
+    }
+
+    /** Returns the path that {@link #handle} takes for this stanza. */
+    public StanzaPath pathOf(Stanza stanza, Jid to) {
+        if (stanza instanceof Presence || (stanza instanceof Message && stanza.isError())) {
+            return StanzaPath.ROOM_CHANGE;
+        }
+        if (stanza instanceof Iq iq && !(to instanceof FullJid)) {
+            return iq.type() == Iq.Type.SET && !iq.content().hasChild("query", ArchiveRequest.NAMESPACE)
+                    ? StanzaPath.CHANGE
+                    : StanzaPath.ROOM_QUERY;
+        }
+        if (!(stanza instanceof Message message && to instanceof BareJid room)) {
+            return StanzaPath.FORWARDED;
+        }
+        if (message.type() != Message.Type.GROUPCHAT) {
+            return StanzaPath.CHANGE;
+        }
+        // A client's stanza has no sender yet, so any message to a locked room may be the one that unlocks it.
+        Room state = store.at(room).room();
+        return MucElements.isSubject(message) || (state != null && state.locked())
+                ? StanzaPath.ROOM_CHANGE
+                : StanzaPath.ROOM_MESSAGE;
+    }
+
+    public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
+        if (stanza instanceof Iq iq && to instanceof FullJid occupant && OccupantVCardPepForwarder.isReply(iq)) {
+            queries.forwardAccountReply(iq, occupant);
+            return;
+        }
+        if (!(source instanceof Endpoint sender)) {
+            // A stanza that did not come from a connection is a bounce that this server has generated. An IQ request
+            // must be answered, so its error is passed on. Other bounces need no action, because an unreachable
+            // occupant is removed when its session ends.
+            if (stanza instanceof Iq iq && iq.isError() && to instanceof FullJid occupant) {
+                queries.forwardBounce(iq, occupant);
+            }
+            return;
+        }
+        try {
+            committer.admit(stanza, sender);
+            if (stanza instanceof Presence presence) {
+                presence(
+                        new Presence(
+                                presence.type(),
+                                presence.to(),
+                                presence.from(),
+                                presence.id(),
+                                presence.lang(),
+                                permitted(stanza, to)),
+                        to,
+                        sender);
+            } else if (stanza instanceof Message message) {
+                message(
+                        new Message(
+                                message.type(),
+                                message.to(),
+                                message.from(),
+                                message.id(),
+                                message.lang(),
+                                permitted(stanza, to)),
+                        to,
+                        sender);
+            } else {
+                queries.handle((Iq) stanza, to, sender);
+            }
+        } catch (RoomException refused) {
+            committer.refuse(stanza, sender, refused);
+        }
+    }
+
+    private Payload permitted(Stanza stanza, Jid to) {
+        return to.local() == null ? stanza.content() : store.rules(to.domain()).withoutReserved(stanza);
+    }
+
+    private long now() {
+        return timers.now().toEpochMilli();
+    }
+
+    private void presence(Presence presence, Jid to, Endpoint sender) throws RoomException {
+        if (presence.type() == Presence.Type.AVAILABLE) {
+            RoomException.when(
+                    !(to instanceof FullJid), Condition.JID_MALFORMED, "a nickname is required: room@service/nickname");
+            FullJid as = (FullJid) to;
+            if (missedRemoval(presence, as, sender)) {
+                sender.deliver(RoomPresenceHandler.gone(as, from(presence)), null);
+            } else {
+                available(presence, as, sender);
+            }
+        } else if (presence.type() == Presence.Type.UNAVAILABLE || presence.type() == Presence.Type.ERROR) {
+            byte[] content = presence.isError() ? new byte[0] : MucElements.sanitizedContent(presence);
+            leave(presence, to, sender, content, presence.isError() ? List.of(307, 333) : List.of());
+        }
+    }
+
+    /**
+     * Returns whether the sender has been removed from the room without noticing. Such a client sends ordinary presence
+     * updates, which lack the MUC element of a join request (XEP-0045 7.2.1).
+     */
+    private boolean missedRemoval(Presence presence, FullJid as, Endpoint sender) {
+        return store.at(as.bareJid()).hasExpelled(sender.id()) && presence.child("x", MucElements.NAMESPACE) == null;
+    }
+
+    private void available(Presence presence, FullJid as, Endpoint sender) {
+        LiveRoom live = store.at(as.bareJid());
+        boolean isUpdate = live.occupantOf(sender.id()) != null || presence.child("x", MucElements.NAMESPACE) == null;
+        RoomCommitter.Decision decision = () -> isStale(store.at(as.bareJid()), presence, sender, isUpdate)
+                ? null
+                : presenceHandler.available(store.at(as.bareJid()), presence, sender.id(), as.resource(), now());
+        if (live.occupantOf(sender.id()) == null || presence.child("x", MucElements.NAMESPACE) != null) {
+            committer.join(presence, sender, as.bareJid(), joins, decision);
+        } else {
+            committer.change(presence, sender, decision, () -> {});
+        }
+    }
+
+    /**
+     * Returns whether a queued presence must be dropped because its session has ended in the meantime. Processing it
+     * would put that session back into the room, or displace a newer session with the same full JID.
+     */
+    private static boolean isStale(LiveRoom live, Presence presence, Endpoint sender, boolean isUpdate) {
+        return sender.isClosed()
+                && live.occupantOf(sender.id()) == null
+                && (isUpdate
+                        || live.occupants().stream().anyMatch(each -> each.jid().equals(presence.from())));
+    }
+
+    private void leave(Stanza stanza, Jid to, Endpoint sender, byte[] content, List<Integer> codes) {
+        if (to.bare() instanceof BareJid room) {
+            RoomEventSourceStanza origin = RoomEventSourceStanza.of(stanza, sender.id());
+            committer.change(
+                    stanza,
+                    sender,
+                    () -> presenceHandler.leave(store.at(room), sender.id(), content, codes, origin),
+                    () -> {});
+        }
+    }
+
+    private void message(Message message, Jid to, Endpoint sender) throws RoomException {
+        for (RoomExtension each : extensions) {
+            each.checkMessage(message);
+        }
+        if (message.isError()) {
+            if (reportsUnreachable(message)) {
+                leave(message, to, sender, new byte[0], List.of(307, 333));
+            }
+        } else if (to instanceof FullJid one) {
+            messageHandler.privateMessage(store.at(one.bareJid()), message, sender, one.resource());
+        } else if (to instanceof BareJid room) {
+            toRoom(store.rules(to.domain()).areMeetings() ? withId(message, sender) : message, room, sender);
+        } else if (!store.rules(to.domain()).handleServiceMessage(message, sender)) {
+            throw new RoomException(
+                    Condition.SERVICE_UNAVAILABLE, "the room service does not accept messages; send them to a room");
+        }
+    }
+
+    /**
+     * Adds an ID to a groupchat message that has none, because reactions and replies in a meeting refer to messages by
+     * ID. The ID stays the same if the client resends the message through another node, and does not reveal the
+     * session.
+     */
+    private static Message withId(Message message, Endpoint sender) {
+        if (message.id() != null || message.type() != Message.Type.GROUPCHAT) {
+            return message;
+        }
+        int number = sender.sequenceNumber();
+        UUID id = number == 0
+                ? UUID.randomUUID()
+                : UUID.nameUUIDFromBytes((sender.id() + ' ' + number).getBytes(StandardCharsets.UTF_8));
+        return new Message(
+                message.type(), message.to(), message.from(), id.toString(), message.lang(), message.content());
+    }
+
+    private static boolean reportsUnreachable(Message error) {
+        Element errorElement = error.child("error", Namespaces.CLIENT);
+        return errorElement != null
+                && GONE.stream()
+                        .anyMatch(each -> errorElement.child(each.elementName(), Namespaces.STANZA_ERRORS) != null);
+    }
+
+    private void toRoom(Message message, BareJid room, Endpoint sender) {
+        Commit commit = message.type() == Message.Type.GROUPCHAT
+                ? groupchat(message, room, sender)
+                : () -> formOrInvitation(message, room, sender);
+        if (RoomMessageHandler.unlocks(store.at(room), message)) {
+            sender.deferAckUntil(committer
+                    .changeForAll(message, sender, () -> messageHandler.unlock(store.at(room), message), () -> {})
+                    .thenCompose(unlocked -> commit.start()));
+        } else {
+            commit.start();
+        }
+    }
+
+    /** A prepared commit, which reports its own failure to the sender. */
+    private interface Commit {
+        CompletionStage<?> start();
+    }
+
+    /** Prepares the commit of a groupchat message, which may be started after the stanza has been routed. */
+    private Commit groupchat(Message message, BareJid room, Endpoint sender) {
+        // After a session has been resumed on this node, a resent message may already have been committed through the
+        // previous node.
+        boolean mayBeDuplicate = sender.mayBeResending()
+                || (sender instanceof ClientSession session
+                        && session.management().inbound().hasRecentlyMigrated());
+        // Read the sequence number now, because it is available only while this stanza is being routed.
+        int number = sender.sequenceNumber();
+        if (sender instanceof ClientSession session
+                && session.management().inbound().wasCommitted(number)) {
+            return () -> CompletableFuture.completedFuture(null);
+        }
+        RoomCommitter.Decision decision = () -> {
+            LiveRoom live = store.at(room);
+            Occupant occupant = live.occupantOf(sender.id());
+            Message whole = occupant == null ? message : store.rules(live).message(occupant, message);
+            return mayBeDuplicate && live.isCommitted(sender.id(), whole, number)
+                    ? null
+                    : messageHandler.groupchat(
+                            live,
+                            whole,
+                            sender.id(),
+                            sender.principal(),
+                            number,
+                            sender instanceof ClientSession && sender.isResumable(),
+                            now());
+        };
+        return () -> MucElements.isSubject(message)
+                ? committer.change(message, sender, decision, () -> {})
+                : committer.commitMessage(message, sender, store.at(room).isLarge(), decision);
+    }
+
+    private CompletionStage<?> formOrInvitation(Message message, BareJid room, Endpoint sender) {
+        List<Message> outgoing = new ArrayList<>();
+        return committer.change(
+                message,
+                sender,
+                () -> {
+                    outgoing.clear();
+                    LiveRoom live = store.at(room);
+                    DataForm form = RoomFormDispatcher.in(message);
+                    if (form != null) {
+                        return forms.handle(live, form, from(message), sender.id(), outgoing);
+                    }
+                    Element x = RoomException.ifNull(
+                            message.child("x", MucElements.USER),
+                            Condition.BAD_REQUEST,
+                            "a message to all occupants must have the type groupchat");
+                    return messageHandler.invite(live, message, x, sender.id(), outgoing);
+                },
+                () -> {
+                    StanzaError refusal = InviteAndAffiliationMessages.send(router, message, sender, outgoing);
+                    if (refusal != null) {
+                        committer.refuse(message, sender, new RoomException(refusal));
+                    }
+                });
+    }
+}

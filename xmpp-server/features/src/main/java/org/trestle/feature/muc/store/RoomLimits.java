@@ -1,0 +1,171 @@
+package org.trestle.feature.muc.store;
+
+import java.util.Objects;
+import org.trestle.cluster.api.Tables;
+import org.trestle.feature.muc.model.Affiliation;
+import org.trestle.feature.muc.model.LiveRoom;
+import org.trestle.feature.muc.model.Occupant;
+import org.trestle.feature.muc.model.Room;
+import org.trestle.feature.muc.model.RoomException;
+import org.trestle.feature.muc.model.RoomRules;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.xmpp.policy.ClusterWideSetting;
+
+/**
+ * Enforces the individual limits of rooms, such as the number of occupants, the rooms per session and the size of a
+ * subject. {@link RoomQuota} limits the total memory. Thread-safe.
+ */
+public final class RoomLimits {
+    static final int PRESENCE_BYTES = 64 << 10;
+    static final int HISTORY_BYTES = 1 << 20;
+
+    private static final int DEFAULT_OCCUPANTS = 1_000;
+    private static final int DEFAULT_PERSISTENT_ROOMS = 100;
+
+    /** Owners and administrators may enter a full room, up to this many beyond the limit (XEP-0045 7.2.9). */
+    private static final int EXTRA_ADMINISTRATORS = 10;
+
+    /**
+     * When a room is this close to its occupant limit, joins are serialized so that two nodes cannot both admit the
+     * last occupant.
+     */
+    private static final int CONTENDED_PLACES = 8;
+
+    private static final int ROOMS_PER_SESSION = 500;
+    private static final int SUBJECT_BYTES = 16 << 10;
+
+    // The following limits apply to anonymous users and guests.
+    private static final int TEMPORARY_ROOMS_PER_SESSION = 50;
+    private static final int TEMPORARY_SUBJECT_BYTES = 4 << 10;
+    private static final int TEMPORARY_AFFILIATIONS = 100;
+
+    private final Tables tables;
+    private final RoomStore store;
+    private final RoomQuota quota;
+
+    public RoomLimits(Tables tables, RoomStore store, RoomQuota quota) {
+        this.tables = tables;
+        this.store = store;
+        this.quota = quota;
+    }
+
+    public static int maxOccupants(Tables tables) {
+        return Objects.requireNonNullElse(ClusterWideSetting.ROOM_OCCUPANTS.get(tables), DEFAULT_OCCUPANTS);
+    }
+
+    public static int maxPersistentRooms(Tables tables) {
+        return Objects.requireNonNullElse(ClusterWideSetting.PERSISTENT_ROOMS.get(tables), DEFAULT_PERSISTENT_ROOMS);
+    }
+
+    /** Returns whether a JID belongs to an anonymous user or a guest. */
+    public boolean isTemporary(Jid user) {
+        return quota.isTemporary(user);
+    }
+
+    /** Refuses a session that is in too many rooms, or whose user has created too many. */
+    public void checkRooms(LiveRoom live, Jid user, String session, boolean creates) throws RoomException {
+        if (quota.isReserved(live, user)) {
+            return;
+        }
+        int max = isTemporary(user) ? TEMPORARY_ROOMS_PER_SESSION : ROOMS_PER_SESSION;
+        quota.refuseIf(
+                store.roomsOf(session).size() >= max,
+                live,
+                user,
+                "this session is already in " + max + " rooms; leave one first");
+        RoomMemoryAccounting.Usage usage = quota.usage(live, user);
+        quota.refuseIf(
+                creates && usage.rooms() - usage.persistentRooms() >= max,
+                live,
+                user,
+                "you have already created " + max + " temporary rooms; destroy one first");
+    }
+
+    /**
+     * Refuses a new occupant if the room has reached the server-wide occupant limit. Each session counts as one
+     * occupant.
+     *
+     * @return whether the room is nearly full, in which case the caller must serialize this join with concurrent joins
+     */
+    public boolean checkOccupants(LiveRoom live, Room room, Jid user) throws RoomException {
+        if (quota.isReserved(live, user)) {
+            return false;
+        }
+        long max = maxOccupants(tables);
+        RoomRules rules = store.rules(live);
+        boolean temporary = isTemporary(user);
+        if (!rules.areMeetings() && !temporary && room.affiliation(user).atLeast(Affiliation.ADMIN)) {
+            max += EXTRA_ADMINISTRATORS;
+        } else if (temporary && !quota.isChargedToAnonymous(live)) {
+            max -= max / 10; // Anonymous users and guests may fill only 90% of a room that an account created.
+        }
+        long present = rules.areMeetings()
+                ? live.occupants().stream()
+                        .filter(each -> !rules.isServiceAccount(each.jid()))
+                        .count()
+                : live.occupants().size();
+        boolean contended = max - present <= CONTENDED_PLACES;
+        // Joins that are still being committed also count towards the limit. Subtract a margin from them, because some
+        // may already be counted in "present", and double counting could make the room appear full.
+        long pending = Math.max(0, quota.pendingJoins(live) - CONTENDED_PLACES);
+        RoomException.when(present + pending >= max, Condition.SERVICE_UNAVAILABLE, "this room is full");
+        return contended;
+    }
+
+    /** Refuses an account that has reached its limit of persistent rooms. */
+    public void checkPersistentRooms(LiveRoom live, Jid user) throws RoomException {
+        int max = maxPersistentRooms(tables);
+        quota.refuseIf(
+                !quota.isReserved(live, user) && quota.usage(live, user).persistentRooms() >= max,
+                live,
+                user,
+                "an account may have " + max + " persistent rooms; destroy one first");
+    }
+
+    public void checkSubject(LiveRoom live, Jid user, byte[] content) throws RoomException {
+        int max = isTemporary(user) ? TEMPORARY_SUBJECT_BYTES : SUBJECT_BYTES;
+        quota.refuseIf(content.length > max, live, user, "the subject may have at most " + max + " bytes");
+    }
+
+    /** Keeps anonymous users and guests from filling the affiliation list of a room, even if they administer it. */
+    public void checkAffiliations(LiveRoom live, Jid user, Room before, Room after) throws RoomException {
+        int count = after.affiliations().size();
+        quota.refuseIf(
+                count > TEMPORARY_AFFILIATIONS
+                        && count > before.affiliations().size()
+                        && !store.rules(live).areMeetings()
+                        && isTemporary(user),
+                live,
+                user,
+                "without a permanent account you cannot add to a list of " + TEMPORARY_AFFILIATIONS + " affiliations");
+    }
+
+    /** Refuses anonymous users and guests, who may store nothing that could outlive their session. */
+    public void requireAccount(Jid user, String action) throws RoomException {
+        RoomException.when(
+                isTemporary(user), Condition.NOT_ALLOWED, "only users with a permanent account may " + action);
+    }
+
+    boolean keepsHistory(LiveRoom live, Occupant sender, int bytes) {
+        return quota.keepsHistory(live, sender, bytes);
+    }
+
+    boolean isHistoryFull(LiveRoom live) {
+        return quota.historyBytes(live) > HISTORY_BYTES;
+    }
+
+    public static void affiliations(int count) throws RoomException {
+        RoomException.when(
+                count > Room.MAX_AFFILIATIONS,
+                Condition.RESOURCE_CONSTRAINT,
+                "a room may have at most " + Room.MAX_AFFILIATIONS + " affiliations");
+    }
+
+    public static void presence(byte[] content) throws RoomException {
+        RoomException.when(
+                content.length > PRESENCE_BYTES,
+                Condition.POLICY_VIOLATION,
+                "a presence in a room may have at most " + PRESENCE_BYTES + " bytes");
+    }
+}

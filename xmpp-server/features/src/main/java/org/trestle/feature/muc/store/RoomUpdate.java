@@ -1,0 +1,202 @@
+package org.trestle.feature.muc.store;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.cluster.task.OptimisticUpdate.Plan;
+import org.trestle.feature.muc.model.Affiliation;
+import org.trestle.feature.muc.model.Occupant;
+import org.trestle.feature.muc.model.ReplicatedRoomEventBatch;
+import org.trestle.feature.muc.model.Role;
+import org.trestle.feature.muc.model.Room;
+import org.trestle.feature.muc.model.RoomConfig;
+import org.trestle.feature.muc.model.RoomEvent;
+import org.trestle.feature.muc.model.RoomEvent.Reason;
+import org.trestle.feature.muc.model.RoomEventSourceStanza;
+
+/**
+ * Applies a change to one room on behalf of the server, and updates the affected occupants. An occupant who is no
+ * longer allowed in the room is removed, and an occupant whose affiliation has changed gets the matching role. It uses
+ * only the replicated tables, so it also works on a node where XMPP is disabled.
+ */
+public final class RoomUpdate {
+
+    /**
+     * The maximum estimated size of one log entry. The first entry updates the room and as many occupants as fit; the
+     * remaining occupants are updated in further entries.
+     */
+    private static final int MAX_CHANGE_BYTES = 256 << 10;
+
+    private static final int OCCUPANT_OVERHEAD_BYTES = 200;
+    private static final byte[] EMPTY = new byte[0];
+
+    private final Tables tables;
+    private final Executor executor;
+    private final String address;
+    private final UnaryOperator<Room> edit;
+    private final Set<String> updatedSessions = new HashSet<>();
+
+    /** The state that the room had before the edit. This field is null until the edit has been committed. */
+    private @Nullable Room original;
+
+    private RoomUpdate(Tables tables, Executor executor, String address, UnaryOperator<Room> edit) {
+        this.tables = tables;
+        this.executor = executor;
+        this.address = address;
+        this.edit = edit;
+    }
+
+    /**
+     * Applies {@code edit} to the current room, and repeats it after a conflicting write. Does nothing if the room does
+     * not exist. An empty room that the edit makes temporary is deleted.
+     */
+    public static CompletionStage<Void> apply(
+            Tables tables, Executor executor, String address, UnaryOperator<Room> edit) {
+        return new RoomUpdate(tables, executor, address, edit).step();
+    }
+
+    /** Returns the same room with {@code persistent} turned off. */
+    public static Room temporary(Room room) {
+        RoomConfig was = room.config();
+        return room.with(new RoomConfig(
+                was.name(),
+                was.description(),
+                was.language(),
+                false,
+                was.listed(),
+                was.membersOnly(),
+                was.moderated(),
+                was.nonAnonymous(),
+                was.allowInvites(),
+                was.allowSubjectChange(),
+                was.password(),
+                was.maxOccupants(),
+                was.historyLength()));
+    }
+
+    /** What one log entry has done: the room before the edit, and the sessions whose occupants it has updated. */
+    private record Progress(Room before, List<String> sessions) {}
+
+    private CompletionStage<Void> step() {
+        return OptimisticUpdate.commit(
+                        change -> tables.commit(change).thenApplyAsync(outcome -> outcome, executor),
+                        this::plan,
+                        () -> new ClusterUnavailableException(
+                                "the room " + address + " changes too often to be updated; try again"))
+                .thenCompose(progress -> {
+                    if (progress.isEmpty()) {
+                        return CompletableFuture.completedFuture(null);
+                    }
+                    original = progress.get().before();
+                    updatedSessions.addAll(progress.get().sessions());
+                    return step();
+                });
+    }
+
+    private Plan<Optional<Progress>> plan() {
+        Row row = tables.get(RoomStore.ROOMS, address);
+        if (row == null) {
+            return new Plan<>(null, Optional.empty());
+        }
+        Room current = Room.decode(row);
+        Room before = original == null ? current : original;
+        Room after = original == null ? edit.apply(current) : current;
+        List<Row> occupants = tables.rows(RoomStore.OCCUPANTS, address + "/");
+        Change.Builder change = Change.of();
+        List<RoomEvent> events = new ArrayList<>();
+        byte[] encoded = after.encode();
+        boolean edited = !Arrays.equals(encoded, current.encode());
+        if (occupants.isEmpty()
+                && current.config().persistent()
+                && !after.config().persistent()) {
+            change.delete(RoomStore.ROOMS, address, row.version());
+        } else if (edited) {
+            change.put(RoomStore.ROOMS, address, encoded, row.version());
+        }
+        List<String> sessions = updateOccupants(change, events, occupants, before, after, edited ? encoded.length : 0);
+        if (!edited && sessions.isEmpty()) {
+            return new Plan<>(null, Optional.empty());
+        }
+        if (!occupants.isEmpty()) {
+            announceConfiguration(events, current, after);
+            change.put(
+                    RoomStore.EVENTS,
+                    address + "/" + RoomStore.TRANSIENT_SUFFIX,
+                    new ReplicatedRoomEventBatch(events, RoomEventSourceStanza.NONE).encode());
+        }
+        return new Plan<>(change.build(), Optional.of(new Progress(before, sessions)));
+    }
+
+    /**
+     * Removes the occupants that the edited room no longer admits, and updates the role of those whose affiliation has
+     * changed. The writes are added to {@code change} and the notifications to {@code events}. Stops when the change
+     * reaches its size limit.
+     *
+     * @param usedBytes the size of the change before this call
+     * @return the session IDs of the occupants that were removed or updated
+     */
+    private List<String> updateOccupants(
+            Change.Builder change, List<RoomEvent> events, List<Row> rows, Room before, Room after, int usedBytes) {
+        List<String> sessions = new ArrayList<>();
+        int bytes = usedBytes;
+        for (Row row : rows) {
+            Occupant occupant = Occupant.decode(row.key().substring(address.length() + 1), row);
+            Affiliation affiliation = after.affiliation(occupant.jid());
+            boolean removed = !after.admits(occupant.jid()) || lacksPassword(before, after, affiliation);
+            if (updatedSessions.contains(occupant.session())
+                    || (!removed && affiliation == before.affiliation(occupant.jid()))) {
+                continue;
+            }
+            bytes += OCCUPANT_OVERHEAD_BYTES + 6 * row.key().length() + row.value().length;
+            if (bytes > MAX_CHANGE_BYTES) {
+                break;
+            }
+            sessions.add(occupant.session());
+            if (removed) {
+                change.delete(row.table(), row.key(), row.version());
+                List<Integer> codes = List.of(affiliation == Affiliation.OUTCAST ? 301 : 321);
+                events.add(new RoomEvent.Left(
+                        occupant.with(EMPTY), !occupant.primary(), affiliation, codes, Reason.NONE, "", EMPTY, ""));
+            } else {
+                Role role = affiliation.defaultRole(after.config().moderated());
+                change.put(row.table(), row.key(), occupant.with(role).encode(), row.version());
+                if (occupant.primary()) {
+                    events.add(new RoomEvent.PresenceChanged(occupant.nick(), List.of(), Reason.NONE));
+                }
+            }
+        }
+        return sessions;
+    }
+
+    /**
+     * Returns whether an occupant must be removed because it has never given the room's password. This happens when an
+     * edit replaces the room with a different, password-protected room at the same address. Owners are exempt.
+     */
+    private static boolean lacksPassword(Room before, Room after, Affiliation affiliation) {
+        return !before.salt().equals(after.salt())
+                && !after.config().password().isEmpty()
+                && affiliation != Affiliation.OWNER;
+    }
+
+    /** Adds the events that notify the occupants of a configuration change (XEP-0045 10.2.1). */
+    private static void announceConfiguration(List<RoomEvent> events, Room before, Room after) {
+        if (before.config().nonAnonymous() != after.config().nonAnonymous()) {
+            events.add(new RoomEvent.Reconfigured(List.of(104, after.config().nonAnonymous() ? 172 : 173)));
+        } else if (!before.config().equals(after.config()) || !before.privacy().equals(after.privacy())) {
+            events.add(new RoomEvent.Reconfigured(List.of(104)));
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package org.trestle.feature.offline;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.xmpp.feature.ArchivedOfflineMessageSink;
+import org.trestle.xmpp.feature.FeatureContext;
+
+/**
+ * Stores the offline copies of archived messages in the {@link OfflineStore}, under the same limits as other offline
+ * messages.
+ */
+final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
+    /**
+     * The largest message whose offline copy is stored by the same log command that archives it. That command can
+     * contain the message three times: for the sender's archive, for the recipient's archive, and as the offline copy.
+     */
+    private static final int MAX_ATOMIC_PAYLOAD_BYTES = 128 * 1024;
+
+    private final FeatureContext context;
+    private final OfflineStore store;
+    private final OfflineDelivery delivery;
+
+    OfflineArchivedMessageStore(FeatureContext context, OfflineStore store, OfflineDelivery delivery) {
+        this.context = context;
+        this.store = store;
+        this.delivery = delivery;
+    }
+
+    @Override
+    public @Nullable Runnable addTo(Change.Builder change, BareJid account, Message message) {
+        String id = OfflineFeature.stanzaId(message, account);
+        return id == null || message.payload().length > MAX_ATOMIC_PAYLOAD_BYTES
+                ? null
+                : store.addTo(change, account, id, copyOf(message));
+    }
+
+    @Override
+    public CompletionStage<?> add(BareJid account, Message message) {
+        String id = OfflineFeature.stanzaId(message, account);
+        CompletionStage<?> added = id == null || message.payload().length > OfflineLimits.MAX_PAYLOAD_BYTES
+                ? null
+                : store.add(account, id, copyOf(message), null);
+        return added == null ? CompletableFuture.completedFuture(null) : added;
+    }
+
+    private OfflineMessage copyOf(Message message) {
+        return new OfflineMessage(
+                message, context.services().timers().now(), false, OfflineFeature.isRestricted(context, message), true);
+    }
+
+    @Override
+    public void discard(BareJid account, BiPredicate<String, Instant> filter) {
+        List<String> keys = matchingIds(account, filter).stream()
+                .map(id -> account + "/" + id)
+                .toList();
+        if (!keys.isEmpty()) {
+            // A failed deletion is harmless: the client then also receives the offline copies, and recognizes them as
+            // duplicates by their stanza IDs.
+            CompletionStage<?> removed = store.remove(keys);
+            Runnable resume = pauseDelivery(account);
+            removed.whenComplete((outcome, failed) -> resume.run());
+        }
+    }
+
+    @Override
+    public List<String> ids(BareJid account, Instant since) {
+        return matchingIds(account, (id, time) -> !time.isBefore(since));
+    }
+
+    private List<String> matchingIds(BareJid account, BiPredicate<String, Instant> filter) {
+        String name = account.toString();
+        if (store.isEmpty(name)) {
+            return List.of();
+        }
+        List<String> ids = new ArrayList<>();
+        for (Row row : store.of(name)) {
+            OfflineMessage copy = OfflineMessage.decode(row.value());
+            String id = row.key().substring(name.length() + 1);
+            if (copy != null && copy.archived() && filter.test(id, copy.since())) {
+                ids.add(id);
+            }
+        }
+        return ids;
+    }
+
+    @Override
+    public Runnable pauseDelivery(BareJid account) {
+        return delivery.pauseAccount(account.toString());
+    }
+}

@@ -1,0 +1,386 @@
+package org.trestle.feature.offline;
+
+import io.micrometer.core.instrument.Counter;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.time.Timers;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
+
+/**
+ * Delivers an account's offline messages to one of its sessions. The session first records a claim in the replicated
+ * state, so that no other session receives the messages at the same time. The messages are deleted once there is
+ * evidence that the client has received them: it acknowledges them (XEP-0198), sends any data a few seconds later, or
+ * closes its stream gracefully. A client that stays silent is pinged (XEP-0199). If the session ends without such
+ * evidence, the account's next session receives the messages.
+ */
+final class OfflineDelivery implements ClusterSessionDirectory.Listener {
+    /** The ID prefix of the pings that check whether a client has received its offline messages. */
+    static final String PING_ID_PREFIX = "offline";
+
+    /**
+     * Records which session receives an account's messages. The key is the account, and the value is the session ID.
+     */
+    private static final String CLAIMS = Accounts.DATA_TABLE_PREFIX + "offline-taker";
+
+    private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
+
+    /** The interval between checks of whether a client has confirmed the offline messages that it was sent. */
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
+
+    /**
+     * The interval between checks of whether a client with stream management (XEP-0198) has acknowledged its offline
+     * messages. Such a client is asked for an acknowledgement every second. The interval is short because the messages
+     * are deleted only at the next check, and would be delivered again if the node failed before then.
+     */
+    private static final Duration MANAGED_CHECK_INTERVAL = Duration.ofMillis(1200);
+
+    /** The delay before sending again to a stream that is not writable. */
+    private static final Duration BACKPRESSURE_DELAY = Duration.ofMillis(200);
+
+    /**
+     * If the client sends any data at least this long after it was sent its offline messages, it is assumed to have
+     * received them.
+     */
+    private static final Duration READ_DELAY = Duration.ofSeconds(3);
+
+    /** How long a client may be silent before it is pinged. */
+    static final Duration PING_AFTER = Duration.ofSeconds(30);
+
+    /** The delivery to one session. Confined to the session's event loop. */
+    private static final class SessionDelivery {
+        final ClientSession session;
+        String pingId = "";
+        boolean busy;
+
+        /**
+         * The keys of the offline messages that were sent to the client but whose receipt is not yet confirmed. Any
+         * thread may read this field.
+         */
+        volatile Set<String> sent = Set.of();
+
+        /**
+         * The monotonic time at which the last offline message was sent. The field {@code count} holds the total number
+         * of stanzas that the session had been sent at that time.
+         */
+        long since;
+
+        int count;
+
+        /**
+         * The number of the most recently scheduled check for the client's confirmation. A scheduled check with a
+         * different number has been superseded.
+         */
+        int checks;
+
+        SessionDelivery(ClientSession session) {
+            this.session = session;
+        }
+    }
+
+    private final Tables tables;
+    private final ClusterSessionDirectory directory;
+    private final Endpoints endpoints;
+    private final Timers timers;
+    private final RouteHooks route;
+    private final OfflineStore store;
+    private final Map<String, SessionDelivery> deliveries = new ConcurrentHashMap<>();
+
+    /** The number of pauses in effect for each account; see {@link #pauseAccount}. */
+    private final Map<String, Integer> pauses = new ConcurrentHashMap<>();
+
+    private final AtomicLong pings = new AtomicLong();
+    private final Counter delivered;
+
+    OfflineDelivery(FeatureContext context, OfflineStore store) {
+        this.tables = context.services().cluster().tables();
+        this.directory = context.services().cluster().directory();
+        this.endpoints = context.services().endpoints();
+        this.timers = context.services().timers();
+        this.route = context.route();
+        this.store = store;
+        this.delivered = context.services().registry().counter("xmpp.offline.delivered");
+    }
+
+    /** Starts a delivery if one of this node's sessions can receive the account's messages. Thread-safe. */
+    void check(String account) {
+        if (store.isEmpty(account)) {
+            return;
+        }
+        for (Binding binding : directory.bindings(account)) {
+            if (SessionAvailabilityCodec.priority(binding) >= 0
+                    && endpoints.get(binding.session()) instanceof ClientSession session) {
+                session.onLoop(() -> available(session));
+            }
+        }
+    }
+
+    /** Starts no delivery for the account until the returned task has run. Pauses may overlap. Thread-safe. */
+    Runnable pauseAccount(String account) {
+        pauses.merge(account, 1, Integer::sum);
+        return () -> {
+            if (pauses.computeIfPresent(account, (same, count) -> count == 1 ? null : count - 1) == null) {
+                check(account);
+            }
+        };
+    }
+
+    @Override
+    public void updated(Binding before, Binding after) {
+        if (SessionAvailabilityCodec.priority(before) >= 0 && SessionAvailabilityCodec.priority(after) < 0) {
+            check(after.account());
+        }
+    }
+
+    @Override
+    public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
+        SessionDelivery last = deliveries.remove(binding.session());
+        if (last != null && !last.sent.isEmpty() && last.session.stream().endedByPeer()) {
+            store.remove(last.sent).whenComplete((outcome, failed) -> check(binding.account()));
+        } else {
+            check(binding.account());
+        }
+    }
+
+    /** Starts a delivery to the session if it is available and its priority allows it. Runs on its event loop. */
+    void available(ClientSession session) {
+        if (session.presence() != null) {
+            start(session);
+        }
+    }
+
+    /**
+     * Starts sending a session its offline messages just before a newer, archived message is delivered to it from the
+     * replicated log. This keeps the messages in order.
+     *
+     * <p>Normally the session's initial presence starts the offline delivery. But delivery from the log begins as soon
+     * as the session directory lists the session as available, which can be earlier. Runs on the session's event loop.
+     */
+    void beforeLogDelivery(ClientSession session) {
+        if (session.presence() == null && !session.isRestoring()) {
+            start(session);
+        }
+    }
+
+    private void start(ClientSession session) {
+        String account = session.address().bareJid().toString();
+        if (session.isClosed()
+                || !canReceive(account, session.id())
+                || pauses.containsKey(account)
+                || store.isEmpty(account)) {
+            return;
+        }
+        SessionDelivery now = deliveries.computeIfAbsent(session.id(), id -> new SessionDelivery(session));
+        if (!now.busy) {
+            claim(session, account, now);
+        }
+    }
+
+    /** Returns whether the session belongs to the account and has a non-negative priority (RFC 6121 8.5.2.2). */
+    private boolean canReceive(String account, String session) {
+        for (Binding binding : directory.bindings(account)) {
+            if (binding.session().equals(session)) {
+                return SessionAvailabilityCodec.priority(binding) >= 0;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Returns whether exactly one session of the account can receive offline messages. With no competing session, the
+     * messages are sent at once, before the commit that reserves them for this session has finished.
+     */
+    private boolean isAlone(String account) {
+        return directory.bindings(account).stream()
+                        .filter(each -> SessionAvailabilityCodec.priority(each) >= 0)
+                        .count()
+                == 1;
+    }
+
+    private void claim(ClientSession session, String account, SessionDelivery now) {
+        Row row = tables.get(CLAIMS, account);
+        String claimant = row == null ? "" : new String(row.value(), StandardCharsets.UTF_8);
+        if (claimant.equals(session.id())) {
+            send(session, account, now);
+        } else if (canReceive(account, claimant)) {
+            deliveries.remove(session.id());
+        } else {
+            if (now.sent.isEmpty() && isAlone(account)) {
+                send(session, account, now); // Send at once, so that no live message overtakes the offline ones.
+            }
+            now.busy = true;
+            byte[] id = session.id().getBytes(StandardCharsets.UTF_8);
+            long expected = row == null ? Change.ABSENT : row.version();
+            Change claim = Change.of().put(CLAIMS, account, id, expected).build();
+            tables.commit(claim)
+                    .whenComplete((outcome, failed) -> session.onLoop(() -> {
+                        now.busy = false;
+                        if (failed == null) {
+                            // Continue the delivery whether or not this session obtained the reservation of the offline
+                            // messages. If another session obtained it first, that session may have ended since.
+                            available(session);
+                        } else {
+                            deliveries.remove(session.id());
+                        }
+                    }));
+        }
+    }
+
+    /**
+     * Sends the offline messages that have not been sent yet. As long as the stream is writable, they are all sent in
+     * one pass, so that no live message overtakes them.
+     */
+    private void send(ClientSession session, String account, SessionDelivery now) {
+        Set<String> sent = new LinkedHashSet<>(now.sent);
+        int before = sent.size();
+        boolean more = false;
+        for (Row row : store.of(account)) {
+            if (!now.sent.contains(row.key())) {
+                more = sent.size() > before && !session.stream().writable();
+                if (more) {
+                    break;
+                }
+                if (!deliver(session, OfflineMessage.decode(row.value()))) {
+                    return;
+                }
+                sent.add(row.key());
+            }
+        }
+        if (sent.isEmpty()) {
+            finish(session, account);
+        } else if (sent.size() > before) {
+            now.sent = Collections.unmodifiableSet(sent);
+            now.since = timers.nanos();
+            now.count = session.management().sent();
+            later(session, account, now, more ? BACKPRESSURE_DELAY : pause(session));
+        }
+    }
+
+    private static Duration pause(ClientSession session) {
+        return session.management().isEnabled() ? MANAGED_CHECK_INTERVAL : CHECK_INTERVAL;
+    }
+
+    private void later(ClientSession session, String account, SessionDelivery now, Duration when) {
+        int check = ++now.checks;
+        timers.after(
+                when,
+                () -> session.onLoop(() -> {
+                    if (check == now.checks
+                            && !now.busy
+                            && !session.isClosed()
+                            && deliveries.get(session.id()) == now) {
+                        proceed(session, account, now);
+                    }
+                }));
+    }
+
+    /**
+     * Continues a delivery after a delay. It sends any remaining offline messages; if there are none, it checks whether
+     * the client has confirmed them.
+     */
+    private void proceed(ClientSession session, String account, SessionDelivery now) {
+        boolean all =
+                now.sent.containsAll(store.of(account).stream().map(Row::key).toList());
+        if (!all && session.stream().writable()) {
+            send(session, account, now);
+            return;
+        }
+        if (all && session.hasRead(now.count, now.since + READ_DELAY.toNanos())) {
+            remove(session, account, now);
+            return;
+        }
+        if (all && now.pingId.isEmpty() && timers.nanos() - now.since >= PING_AFTER.toNanos()) {
+            now.pingId = PING_ID_PREFIX + "-" + pings.incrementAndGet();
+            FullJid jid = session.address();
+            session.deliver(Iq.of(Iq.Type.GET, Jid.of(jid.domain()), jid, now.pingId, PING), null);
+        }
+        later(session, account, now, all ? pause(session) : BACKPRESSURE_DELAY);
+    }
+
+    /**
+     * Delivers one offline message. Returns false if the session accepts no more stanzas. A message that cannot be
+     * decoded, or whose sender has been blocked since, is dropped silently.
+     */
+    private boolean deliver(ClientSession session, @Nullable OfflineMessage kept) {
+        if (kept == null || route.applyFilters(kept.message(), null) != null) {
+            return true;
+        }
+        // Mark the message as a copy, so that it is not rerouted if the session ends. Rerouting is unnecessary, because
+        // the message stays in offline storage until the client has confirmed it.
+        boolean accepted =
+                session.deliver(kept.delivered(), null, true, null, StanzaOrigin.none()) == Endpoint.Delivery.ACCEPTED;
+        if (accepted) {
+            delivered.increment();
+        }
+        return accepted;
+    }
+
+    /** Handles the client's response to a ping. Runs on its event loop. */
+    void answered(Iq answer) {
+        if (!(answer.from() instanceof FullJid jid)) {
+            return;
+        }
+        String account = jid.bareJid().toString();
+        Binding binding = directory.binding(account, jid.resource());
+        if (binding == null || !(endpoints.get(binding.session()) instanceof ClientSession session)) {
+            return;
+        }
+        SessionDelivery now = deliveries.get(session.id());
+        if (now == null || !now.pingId.equals(answer.id())) {
+            return;
+        }
+        remove(session, account, now);
+    }
+
+    /** Deletes the offline messages whose receipt the client has confirmed. */
+    private void remove(ClientSession session, String account, SessionDelivery now) {
+        Set<String> read = now.sent;
+        now.pingId = "";
+        now.busy = true;
+        store.remove(read)
+                .whenComplete((outcome, failed) -> session.onLoop(() -> {
+                    now.busy = false;
+                    if (failed == null && !session.isClosed() && canReceive(account, session.id())) {
+                        now.sent = Set.of();
+                        send(session, account, now);
+                    } else {
+                        deliveries.remove(session.id());
+                    }
+                }));
+    }
+
+    /**
+     * Ends the delivery when no offline messages are left, and deletes the row that reserved them for this session. A
+     * message that is stored later starts a new delivery.
+     */
+    private void finish(ClientSession session, String account) {
+        deliveries.remove(session.id());
+        Row row = tables.get(CLAIMS, account);
+        if (row != null && session.id().equals(new String(row.value(), StandardCharsets.UTF_8))) {
+            tables.commit(Change.of().delete(CLAIMS, account, row.version()).build())
+                    .whenComplete((outcome, failed) -> check(account));
+        }
+    }
+}

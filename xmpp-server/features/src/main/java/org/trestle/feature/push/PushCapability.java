@@ -1,0 +1,32 @@
+package org.trestle.feature.push;
+
+import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
+
+import java.util.Map;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.protocol.jid.BareJid;
+
+/** Registers push notifications (XEP-0357) with the node. */
+public final class PushCapability {
+    public static final Capability DECLARATION = Capability.builder()
+            .feature(PushFeature::new)
+            .commands(PushCommands::definitions)
+            .table(PushRegistrationStore.TABLE, DURABLE_STATE)
+            .metric(
+                    "xmpp.push.notifications",
+                    "Push notifications that were sent, that their service accepted, that failed, or that were dropped at the node's limit.")
+            .build();
+
+    private PushCapability() {}
+
+    public static void install(NodeContext node) {
+        node.hooks().addCommands(PushCommands.definitions(), new PushCommands(node.cluster()));
+    }
+
+    /** Returns the devices of an account that get notifications, each with the resource that it last used. */
+    public static Map<String, String> devices(Cluster cluster, BareJid account) {
+        return PushRegistrationStore.devices(cluster, account);
+    }
+}

@@ -1,0 +1,75 @@
+package org.trestle.feature.roster;
+
+import java.util.List;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.feature.Feature;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
+
+/**
+ * Implements RFC 6121 2 to 4: versioned rosters, subscriptions with pre-approval, and presence broadcast to
+ * subscribers.
+ */
+public final class RosterFeature implements Feature {
+    static final String NAMESPACE = "jabber:iq:roster";
+
+    private static final Element VERSIONING =
+            Element.of("ver", "urn:xmpp:features:rosterver").build();
+    private static final Element PRE_APPROVAL =
+            Element.of("sub", "urn:xmpp:features:pre-approval").build();
+
+    @Override
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("RFC 6121", "XMPP: Instant Messaging and Presence", "2011-03");
+    }
+
+    @Override
+    public void install(FeatureContext context) {
+        FeatureServices services = context.services();
+        RosterMeters meters = new RosterMeters(services.registry());
+        RosterLimits limits = RosterLimits.DEFAULT;
+        RosterStore rosters = new RosterStore(services.cluster().tables(), limits, meters);
+        RosterRequestHandler requests = new RosterRequestHandler(services, context.router(), rosters, limits, meters);
+        context.iq(
+                Iq.Type.GET,
+                "query",
+                NAMESPACE,
+                IqHandlerScope.ACCOUNT,
+                AccessRule.LOCAL.costing(RequestCost.MEMORY),
+                requests::get);
+        context.iq(
+                Iq.Type.SET,
+                "query",
+                NAMESPACE,
+                IqHandlerScope.ACCOUNT,
+                AccessRule.REGISTERED.costing(RequestCost.REPLICATED_WRITE),
+                requests::set);
+        // RFC 6121 2.1.5. The answer is the same whether or not the account exists.
+        for (IqHandlerScope scope : List.of(IqHandlerScope.SUBSCRIBER, IqHandlerScope.STRANGER)) {
+            context.iq(
+                    Iq.Type.SET,
+                    "query",
+                    NAMESPACE,
+                    scope,
+                    AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
+                    request -> request.refuse(
+                            StanzaError.of(StanzaError.Condition.FORBIDDEN, "only its owner may change a roster")));
+        }
+        context.disco(NAMESPACE, IqHandlerScope.SERVER);
+        context.rosters(account -> RosterRequestHandler.listed(rosters.of(account), null));
+        context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> VERSIONING);
+        context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> PRE_APPROVAL);
+        RosterNotifier changes = new RosterNotifier(services, context.router(), rosters, meters);
+        SubscriptionRules rules = new SubscriptionRules(services, context.router(), rosters, limits, meters, changes);
+        context.presence(rules, rules::inbound);
+        DeletedRosterHandler ended = new DeletedRosterHandler(services, context.router(), rosters);
+        context.untilClosed(services.cluster().tables().watch(RosterStore.TABLE, ended::changed));
+        context.untilClosed(services.cluster().tables().watch(RosterStore.TABLE, changes::changed));
+    }
+}

@@ -1,0 +1,250 @@
+package org.trestle.feature.roster;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.Row;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.PresenceExtension;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
+
+/**
+ * Notifies the clients on this node of each change to their rosters, in log order. A client receives any subscription
+ * stanza and the roster push (RFC 6121 2.1.6). Its presence is also sent to contacts that have gained a subscription,
+ * and unavailable presence to those that have lost one (RFC 6121 3.1.5, 3.2.2). Each node does this for its own
+ * sessions, so all clients are notified even if the node that made the change fails.
+ */
+final class RosterNotifier {
+
+    /**
+     * The difference between two versions of a roster.
+     *
+     * @param items the changed items, which are sent as roster pushes
+     * @param gained the contacts that are newly subscribed to the account's presence
+     * @param lost the contacts that are no longer subscribed to the account's presence
+     */
+    private record Difference(
+            long version, List<Roster.Notice> notices, List<Element> items, List<Jid> gained, List<Jid> lost) {}
+
+    private final ClusterSessionDirectory directory;
+    private final Endpoints endpoints;
+    private final FeatureServices services;
+    private final StanzaRouter router;
+    private final RosterStore rosters;
+    private final RosterMeters meters;
+    private volatile PresenceExtension extension = PresenceExtension.NONE;
+
+    RosterNotifier(FeatureServices services, StanzaRouter router, RosterStore rosters, RosterMeters meters) {
+        this.directory = services.cluster().directory();
+        this.endpoints = services.endpoints();
+        this.services = services;
+        this.router = router;
+        this.rosters = rosters;
+        this.meters = meters;
+    }
+
+    PresenceExtension extension() {
+        return extension;
+    }
+
+    void extend(PresenceExtension installed) {
+        if (extension != PresenceExtension.NONE) {
+            throw new IllegalStateException("two features have installed a presence extension");
+        }
+        extension = installed;
+    }
+
+    /** Notifies the local clients of a changed roster row. Runs on the thread that applies the log. */
+    void changed(@Nullable Row before, @Nullable Row after) {
+        if (after == null) {
+            if (before != null && Jid.parse(before.key()) instanceof BareJid account) {
+                rosters.forget(account);
+            }
+            return;
+        }
+        List<ClientSession> sessions = sessions(after.key());
+        if (sessions.isEmpty() || !(Jid.parse(after.key()) instanceof BareJid account)) {
+            return;
+        }
+        RosterStore.VersionedRoster old = before == null ? null : rosters.decoded(account, before);
+        RosterStore.VersionedRoster now = rosters.decoded(account, after);
+        if (now != null) {
+            Difference difference = difference(old == null ? Roster.EMPTY : old.roster(), now);
+            sessions.forEach(
+                    session -> services.delivery().deliverFromLog(session, () -> notifySession(session, difference)));
+            // Report each new presence subscriber to other features, such as PEP. Only the node that hosts the
+            // account's oldest session does this, so that each subscriber is reported once.
+            ClientSession first = sessions.get(0);
+            if (!difference.gained.isEmpty()
+                    && directory.bindings(after.key()).get(0).session().equals(first.id())) {
+                services.delivery()
+                        .deliverFromLog(
+                                first,
+                                () -> difference.gained.forEach(
+                                        contact -> extension.subscriberAdded(account, contact)));
+            }
+        }
+    }
+
+    /**
+     * Pushes every roster item to the session's client if the roster changed while the session was moving between
+     * nodes.
+     */
+    void returned(ClientSession session) {
+        RosterStore.VersionedRoster now = rosters.of(session.address().bareJid());
+        if (RosterVersions.isInterested(session) && RosterVersions.advance(session, now.version())) {
+            push(session, difference(Roster.EMPTY, now));
+        }
+    }
+
+    private List<ClientSession> sessions(String account) {
+        List<ClientSession> sessions = new ArrayList<>(2);
+        for (Binding binding : directory.bindings(account)) {
+            if (endpoints.get(binding.session()) instanceof ClientSession session) {
+                sessions.add(session);
+            }
+        }
+        return sessions;
+    }
+
+    private static Difference difference(Roster before, RosterStore.VersionedRoster now) {
+        Map<Jid, Contact> all = new LinkedHashMap<>();
+        before.contacts().forEach(contact -> all.put(contact.jid(), Contact.unknown(contact.jid())));
+        now.roster().contacts().forEach(contact -> all.put(contact.jid(), contact));
+        Difference difference = new Difference(
+                now.version(), now.roster().notices(), new ArrayList<>(1), new ArrayList<>(1), new ArrayList<>(1));
+        for (Contact contact : all.values()) {
+            Contact old = before.contact(contact.jid());
+            if (old.equals(contact)) {
+                continue;
+            }
+            if ((old.listed() || contact.listed()) && !contact.item().equals(old.item())) {
+                difference.items.add(contact.item());
+            }
+            if (contact.state().from() && !old.state().from()) {
+                difference.gained.add(contact.jid());
+            } else if (old.state().from() && !contact.state().from()) {
+                difference.lost.add(contact.jid());
+            }
+        }
+        return difference;
+    }
+
+    private void notifySession(ClientSession session, Difference difference) {
+        BareJid account = session.address().bareJid();
+        Presence last = session.presence();
+        boolean isInterested = RosterVersions.isInterested(session);
+        for (Roster.Notice notice : difference.notices) {
+            if (notice.type() == Presence.Type.SUBSCRIBE ? last != null : isInterested) {
+                session.deliver(
+                        new Presence(
+                                notice.type(),
+                                account,
+                                notice.from(),
+                                notice.content().id(),
+                                notice.content().lang(),
+                                notice.content().content()),
+                        null);
+            }
+        }
+        if (isInterested && RosterVersions.advance(session, difference.version)) {
+            push(session, difference);
+        }
+        if (last != null) {
+            for (Jid contact : difference.gained) {
+                if (!isAnnouncedAfterApproval(contact)) {
+                    // The contact's node delivers the approval when it applies the change (RFC 6121 3.1.5).
+                    router.paths()
+                            .awaitLogDeliveries(difference.version, List.of(contact))
+                            .whenComplete((applied, failure) -> session.onLoop(() -> sendPresence(session, contact)));
+                }
+            }
+            difference.lost.forEach(contact ->
+                    router.route(Presence.of(Presence.Type.UNAVAILABLE, session.address(), contact), session));
+        }
+    }
+
+    private void sendPresence(ClientSession session, Jid contact) {
+        Presence current = session.presence();
+        if (current != null
+                && !session.isClosed()
+                && isSubscriber(session.address().bareJid(), contact)) {
+            router.route(current.withTo(contact), session);
+        }
+    }
+
+    private boolean isSubscriber(BareJid account, Jid contact) {
+        return rosters.of(account).roster().contact(contact).state().from();
+    }
+
+    /**
+     * Returns whether a new subscriber gets its first presence from {@link #afterApproval}. An approval for a component
+     * or another server is routed only after its commit, so presence that is sent from the log would overtake it. Nodes
+     * of older releases never call that method.
+     */
+    private boolean isAnnouncedAfterApproval(Jid contact) {
+        return !(contact instanceof BareJid && services.domains().test(contact.domain()))
+                && services.cluster().level() >= Cluster.LEVEL_VERIFIED_DATA;
+    }
+
+    /**
+     * Makes the account's available sessions send their presence to a contact, if the contact has just become a
+     * subscriber and is not a local account. Runs on the event loop of {@code sender}, which has routed the approval.
+     */
+    CompletionStage<Void> afterApproval(Endpoint sender, BareJid account, Jid contact) {
+        if (!isAnnouncedAfterApproval(contact) || !isSubscriber(account, contact)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        // Sessions on other nodes answer a probe only after they have applied the subscription.
+        DeliveryPaths paths = router.paths();
+        return paths.awaitDirectDeliveries(sender.loop(), true)
+                .runAfterBothAsync(
+                        paths.awaitLogDeliveries(paths.appliedIndex(), List.of(account)),
+                        () -> probeSessions(account, contact),
+                        sender::runLater);
+    }
+
+    private void probeSessions(BareJid account, Jid contact) {
+        for (Binding binding : directory.bindings(account.toString())) {
+            if (SessionAvailabilityCodec.isAvailable(binding)) {
+                router.route(Presence.of(Presence.Type.PROBE, contact, account.withResource(binding.resource())), null);
+            }
+        }
+    }
+
+    /**
+     * Sends one roster push per item (RFC 6121 2.1.6). Only the last push carries the roster's real version; the others
+     * carry an intermediate one. A client that misses the last push therefore reconnects with a version that does not
+     * match, and receives the whole roster (RFC 6121 2.6.3).
+     */
+    private void push(ClientSession session, Difference difference) {
+        int number = 0;
+        for (Element item : difference.items) {
+            String id = "push-" + difference.version + (number++ == 0 ? "" : "-" + number);
+            boolean last = number == difference.items.size();
+            Element query = Element.of("query", RosterFeature.NAMESPACE)
+                    .attribute("ver", difference.version + (last ? "" : "." + number))
+                    .child(item)
+                    .build();
+            meters.push();
+            session.deliver(Iq.of(Iq.Type.SET, session.address().bareJid(), session.address(), id, query), null);
+        }
+    }
+}

@@ -1,0 +1,300 @@
+package org.trestle.feature.roster;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.PresenceExtension;
+import org.trestle.xmpp.session.PresenceRules;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
+
+/**
+ * Broadcasts and probes presence according to the roster, and applies subscription stanzas. A subscription stanza
+ * between two local accounts is never routed. Instead, one replicated command changes both rosters, and
+ * {@link RosterNotifier} delivers the stanza to the clients together with that change.
+ */
+final class SubscriptionRules implements PresenceRules {
+    private static final CompletionStage<Void> DONE = CompletableFuture.completedFuture(null);
+
+    private final ClusterSessionDirectory directory;
+    private final Accounts accounts;
+    private final LocalDomains domains;
+    private final StanzaRouter router;
+    private final RosterStore rosters;
+    private final RosterLimits limits;
+    private final RosterMeters meters;
+    private final RosterNotifier changes;
+
+    SubscriptionRules(
+            FeatureServices services,
+            StanzaRouter router,
+            RosterStore rosters,
+            RosterLimits limits,
+            RosterMeters meters,
+            RosterNotifier changes) {
+        this.directory = services.cluster().directory();
+        this.accounts = services.accounts();
+        this.domains = services.domains();
+        this.router = router;
+        this.rosters = rosters;
+        this.limits = limits;
+        this.meters = meters;
+        this.changes = changes;
+    }
+
+    @Override
+    public PresenceExtension extension() {
+        return changes.extension();
+    }
+
+    @Override
+    public void extend(PresenceExtension extension) {
+        changes.extend(extension);
+    }
+
+    @Override
+    public void migrated(ClientSession session) {
+        changes.returned(session);
+    }
+
+    @Override
+    public boolean isSubscriber(BareJid account, Jid watcher) {
+        return rosters.of(account).roster().contact(watcher.bare()).state().from();
+    }
+
+    @Override
+    public boolean isInRoster(BareJid account, Jid contact) {
+        return rosters.of(account).roster().contact(contact.bare()).listed();
+    }
+
+    /**
+     * Broadcasts presence (RFC 6121 4.2.2, 4.4.2, 4.5.2). Initial presence also sends probes (4.3.1) and the pending
+     * subscription requests (3.1.2, 3.1.3).
+     */
+    @Override
+    public void broadcast(ClientSession session, Presence presence, boolean initial) {
+        BareJid account = session.address().bareJid();
+        boolean begins = initial && presence.type() == Presence.Type.AVAILABLE;
+        for (Contact contact : rosters.of(account).roster().contacts()) {
+            SubscriptionState state = contact.state();
+            if (state.from()) {
+                router.route(presence.withTo(contact.jid()), session);
+            }
+            if (begins && state.to()) {
+                probe(session, contact.jid());
+            }
+            if (begins && state.out() && !isAccount(contact.jid())) {
+                router.route(Presence.of(Presence.Type.SUBSCRIBE, account, contact.jid()), session);
+            }
+            if (begins && state.in()) {
+                SubscriptionStanzaPayload content =
+                        contact.request() == null ? SubscriptionStanzaPayload.NOTHING : contact.request();
+                session.deliver(
+                        new Presence(
+                                Presence.Type.SUBSCRIBE,
+                                account,
+                                contact.jid(),
+                                content.id(),
+                                content.lang(),
+                                content.content()),
+                        null);
+            }
+        }
+    }
+
+    private boolean isAccount(Jid jid) {
+        return jid instanceof BareJid && domains.test(jid.domain());
+    }
+
+    /**
+     * Probes a contact's presence. If the contact is a local account, a probe goes directly to each resource that the
+     * session directory lists as available. No unavailable presence is generated for its other resources.
+     */
+    private void probe(ClientSession session, Jid contact) {
+        if (!(contact instanceof BareJid account) || !isAccount(contact)) {
+            router.route(Presence.of(Presence.Type.PROBE, session.address(), contact), session);
+            return;
+        }
+        for (Binding binding : directory.bindings(account.toString())) {
+            if (SessionAvailabilityCodec.isAvailable(binding)) {
+                router.route(
+                        Presence.of(Presence.Type.PROBE, session.address(), account.withResource(binding.resource())),
+                        session);
+            }
+        }
+    }
+
+    @Override
+    public void subscription(ClientSession session, Presence sent) {
+        BareJid account = session.address().bareJid();
+        Jid to = sent.to();
+        if (to == null || to.equals(account)) {
+            return;
+        }
+        BareJid other = isAccount(to) ? (BareJid) to : null;
+        Presence stamped = sent.withFrom(account);
+        if (accounts.isTemporary(account.toString())) {
+            refuse(session, stamped, AccountsOnlyIqHandler.REFUSAL);
+            return;
+        }
+        AtomicBoolean wasSubscriber = new AtomicBoolean();
+        CompletionStage<RosterUpdate> changed = rosters.change(session, other, (ownRoster, contactRoster) -> {
+            wasSubscriber.set(ownRoster.contact(to).state().from());
+            return sent(stamped, account, to, other, ownRoster, contactRoster);
+        });
+        finish(session, stamped, changed, draft -> {
+            if (draft.refusal() == null) {
+                draft.onward().forEach(stanza -> router.route(stanza, session));
+                return wasSubscriber.get() ? DONE : changes.afterApproval(session, account, to);
+            }
+            if (!session.willResend()) {
+                refuse(session, stamped, draft.refusal());
+            }
+            return DONE;
+        });
+    }
+
+    /** Runs {@code onward} on the sender's event loop after the change. The stanza is finished when its result completes. */
+    private static void finish(
+            Endpoint sender,
+            Presence stanza,
+            CompletionStage<RosterUpdate> changed,
+            Function<RosterUpdate, CompletionStage<Void>> onward) {
+        CompletionStage<Void> finished = changed.exceptionally(
+                        failure -> RosterUpdate.refused(StanzaError.of(Condition.INTERNAL_SERVER_ERROR)))
+                .thenComposeAsync(onward, sender::runLater);
+        sender.pending(stanza, finished);
+        sender.deferAckUntil(finished);
+    }
+
+    private static void refuse(ClientSession session, Presence sent, StanzaError stanzaError) {
+        Stanza error = stanzaError.error(sent);
+        if (error != null) {
+            session.deliver(error.withTo(session.address()), null);
+        }
+    }
+
+    private RosterUpdate sent(
+            Presence stanza, BareJid account, Jid to, @Nullable BareJid other, Roster ownRoster, Roster contactRoster) {
+        Presence.Type type = stanza.type();
+        SubscriptionTransitions.Step step = SubscriptionTransitions.outbound(ownRoster.contact(to), type);
+        Roster own = ownRoster.with(step.contact());
+        if (!step.forwarded()) {
+            return RosterUpdate.of(own, contactRoster);
+        }
+        if (other == null) {
+            return new RosterUpdate(own, contactRoster, false, List.of(stanza), null);
+        }
+        if (!exists(other)) {
+            return RosterUpdate.of(own, contactRoster);
+        }
+        SubscriptionTransitions.Received received =
+                SubscriptionTransitions.received(contactRoster, account, type, storedContent(stanza));
+        if (received.answer() != null) {
+            own = SubscriptionTransitions.received(own, to, received.answer(), SubscriptionStanzaPayload.NOTHING)
+                    .roster();
+        }
+        return new RosterUpdate(own, received.roster(), type == Presence.Type.SUBSCRIBED, List.of(), null);
+    }
+
+    /**
+     * Returns whether the account exists. Callers must not reveal the result to the sender of a stanza (RFC 6121
+     * 8.5.1).
+     */
+    private boolean exists(BareJid account) {
+        String key = account.toString();
+        return accounts.exists(key)
+                || rosters.of(account).version() > 0
+                || (!directory.bindings(key).isEmpty() && !accounts.isAnonymous(key));
+    }
+
+    private SubscriptionStanzaPayload storedContent(Presence stanza) {
+        SubscriptionStanzaPayload content = SubscriptionStanzaPayload.of(stanza, limits.request());
+        if (content == null) {
+            meters.refused(RosterMeters.Limit.REQUEST);
+            return SubscriptionStanzaPayload.NOTHING;
+        }
+        return content;
+    }
+
+    /** Handles subscriptions and probes from senders that are not local accounts: components and their users. */
+    boolean inbound(Presence presence, BareJid account, @Nullable StanzaSource sender) {
+        Jid from = presence.from();
+        if (from == null) {
+            return false;
+        }
+        if (presence.type() == Presence.Type.PROBE) {
+            return probed(from, account, sender);
+        }
+        if (isAccount(from.bare())) {
+            return false;
+        }
+        if (exists(account)) {
+            Jid contact = from.bare();
+            AtomicBoolean wasSubscriber = new AtomicBoolean();
+            CompletionStage<RosterUpdate> changed = rosters.change(account, null, (roster, none) -> {
+                wasSubscriber.set(roster.contact(contact).state().from());
+                SubscriptionTransitions.Received received =
+                        SubscriptionTransitions.received(roster, contact, presence.type(), storedContent(presence));
+                Presence.Type answer = received.answer();
+                return new RosterUpdate(
+                        received.roster(),
+                        none,
+                        false,
+                        answer == null ? List.of() : List.of(Presence.of(answer, account, contact)),
+                        null);
+            });
+            if (sender instanceof Endpoint endpoint) {
+                finish(endpoint, presence, changed, draft -> {
+                    draft.onward().forEach(stanza -> router.route(stanza, null));
+                    Stanza error =
+                            draft.refusal() == null ? null : draft.refusal().error(presence);
+                    if (error != null) {
+                        router.route(error, null);
+                    }
+                    return wasSubscriber.get() ? DONE : changes.afterApproval(endpoint, account, contact);
+                });
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Handles a presence probe. The server answers a probe for an account without an available resource; available
+     * resources answer it themselves (RFC 6121 4.3.2).
+     */
+    private boolean probed(Jid from, BareJid account, @Nullable StanzaSource sender) {
+        Contact contact = rosters.of(account).roster().contact(from.bare());
+        if (contact.state().from()) {
+            for (Binding binding : directory.bindings(account.toString())) {
+                if (SessionAvailabilityCodec.isAvailable(binding)) {
+                    return false;
+                }
+            }
+            router.route(Presence.of(Presence.Type.UNAVAILABLE, account, from), sender);
+            return true;
+        }
+        if (contact.listed() && !isAccount(from.bare())) {
+            router.route(Presence.of(Presence.Type.UNSUBSCRIBED, account, from.bare()), sender);
+        }
+        return false;
+    }
+}

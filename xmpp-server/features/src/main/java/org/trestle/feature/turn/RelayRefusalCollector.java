@@ -1,0 +1,82 @@
+package org.trestle.feature.turn;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.turn.journal.RejectedRequestSummary;
+import org.trestle.turn.journal.RelayEventLogger;
+import org.trestle.turn.relay.RelayRefusal;
+
+/** Collects the refusals of the relays on all nodes, because a client may use any of them. Thread-safe. */
+public final class RelayRefusalCollector {
+    private static final String SUBJECT = "turn.refusals";
+
+    /** The overall timeout, which exceeds the timeout for a single node. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final ClusterQuery clusterQuery;
+
+    /**
+     * The refusals of one relay with one cause and one client address.
+     *
+     * @param line the summary, whose cause is the machine-readable label
+     */
+    record NodeRefusal(String node, int code, RejectedRequestSummary<String> line) {}
+
+    public RelayRefusalCollector(RelayEventLogger journal, Cluster cluster) {
+        this.clusterQuery = new ClusterQuery(cluster);
+        clusterQuery.register(
+                SUBJECT,
+                () -> journal.refusals().stream()
+                        .map(RelayRefusalCollector::row)
+                        .toList());
+    }
+
+    /** Returns the refusals, most recent first. */
+    List<NodeRefusal> all(ConsoleRequest request) throws ConsoleException {
+        ClusterQuery.Replies answers = Await.done(clusterQuery.query(SUBJECT), TIMEOUT);
+        answers.unresponsive()
+                .forEach(name -> request.progress(name + " does not answer: its relay's refusals are not shown"));
+        return answers.rows().entrySet().stream()
+                .flatMap(node -> node.getValue().stream().map(row -> refusal(node.getKey(), row)))
+                .sorted(Comparator.comparing(
+                                (NodeRefusal refusal) -> refusal.line().last())
+                        .reversed())
+                .toList();
+    }
+
+    private static List<String> row(RejectedRequestSummary<RelayRefusal> line) {
+        @Nullable String username = line.username();
+        return List.of(
+                RelayEventLogger.label(line.cause()),
+                Integer.toString(line.cause().code().number()),
+                line.address(),
+                username == null ? "" : username,
+                line.detail(),
+                Long.toString(line.count()),
+                line.first().toString(),
+                line.last().toString());
+    }
+
+    private static NodeRefusal refusal(String node, List<String> row) {
+        String username = row.get(3);
+        return new NodeRefusal(
+                node,
+                Integer.parseInt(row.get(1)),
+                new RejectedRequestSummary<>(
+                        row.get(0),
+                        row.get(2),
+                        username.isEmpty() ? null : username,
+                        row.get(4),
+                        Long.parseLong(row.get(5)),
+                        Instant.parse(row.get(6)),
+                        Instant.parse(row.get(7))));
+    }
+}

@@ -1,0 +1,54 @@
+package org.trestle.feature.turn;
+
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
+import java.util.function.BooleanSupplier;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
+import org.trestle.cluster.api.Cluster;
+
+/** Registers the commands, tables and metrics of the TURN relay with the node. {@link TurnService} runs the relay. */
+public final class TurnCapability {
+    public static final Capability DECLARATION = Capability.builder()
+            .commands(TurnSubsystem::definitions)
+            .table("turn-users", CONFIGURATION)
+            .table("turn-keys", CONFIGURATION)
+            .table(".turn-keys", CONFIGURATION)
+            .table("turn-settings", CONFIGURATION)
+            .table("turn-servers", CONFIGURATION)
+            // A rollback must not make a revoked credential valid again.
+            .table(".turn-revoked", DURABLE_STATE)
+            .table(".turn-revocations", DURABLE_STATE)
+            .table(".turn-relays", LIVE_STATE)
+            .metric("turn.allocations", "Current TURN allocations, by the client's `transport`.")
+            .metric("turn.allocations-opened", "TURN allocations created.")
+            .metric("turn.bindings", "STUN Binding requests answered.")
+            .metric("turn.bytes-to-client", "Bytes relayed from peers to clients.")
+            .metric("turn.bytes-to-peer", "Bytes relayed from clients to peers.")
+            .metric("turn.connections", "Open connections to the TURN relay.")
+            .metric("turn.dropped", "Packets that the relay dropped, by `reason`.")
+            .metric("turn.packets-to-client", "Packets relayed from peers to clients.")
+            .metric("turn.packets-to-peer", "Packets relayed from clients to peers.")
+            .metric(
+                    "turn.refused",
+                    "TURN requests refused, by `cause`. The causes challenge and stale-nonce are part of normal authentication.")
+            .metric("turn.requests", "TURN requests received.")
+            .metric(
+                    "turn.sockets",
+                    "Events on the relay's sockets, such as refused connections and lost datagrams, by `event`.")
+            .build();
+
+    private TurnCapability() {}
+
+    /** @param hasEdges whether the cluster has edges, which relay for the clients outside */
+    public static void install(
+            NodeContext node, TurnService turn, TlsIdentityArgumentLoader identities, BooleanSupplier hasEdges) {
+        Cluster cluster = node.cluster();
+        node.hooks()
+                .add(new TurnSubsystem(
+                        cluster, identities, turn, new RelayRefusalCollector(turn.journal(), cluster), hasEdges));
+    }
+}

@@ -1,0 +1,105 @@
+package org.trestle.feature.turn;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.trestle.feature.turn.TurnAdminOperations.RelayStatus;
+import org.trestle.runtime.console.OutputFields;
+import org.trestle.runtime.console.OutputSchema;
+import org.trestle.text.TerminalEscaper;
+import org.trestle.turn.journal.RelayEventLogger.KeyUse;
+import org.trestle.turn.journal.RelayUsage;
+import org.trestle.turn.relay.RelayCounters.Count;
+import org.trestle.turn.relay.Transport;
+
+/** The output of {@code turn status}. */
+record TurnStatus(
+        RelayStatus relaying, RelayUsage usage, List<RelayRejectionCount> refusals, Map<String, KeyUse> keys) {
+    /** The maximum number of users in the text output. The JSON output contains all users. */
+    private static final int MAX_USERS_SHOWN = 20;
+
+    private static final OutputFields<TurnStatus> NUMBERS = OutputFields.<TurnStatus>of()
+            .with("STATUS", "status", OutputSchema.TEXT, now -> now.relaying().message())
+            .with("Clients", "clients", OutputSchema.NUMBER, now -> now.usage().clients())
+            .with("Relays over UDP", "relaysUdp", OutputSchema.NUMBER, now -> now.over(Transport.UDP, Transport.DTLS))
+            .with("Relays over TCP", "relaysTcp", OutputSchema.NUMBER, now -> now.over(Transport.TCP, Transport.TLS))
+            .with("Packets to peers", "packetsToPeers", OutputSchema.NUMBER, of(Count.PACKETS_TO_PEER))
+            .with("Bytes to peers", "bytesToPeers", OutputSchema.NUMBER, of(Count.BYTES_TO_PEER))
+            .with("Packets to clients", "packetsToClients", OutputSchema.NUMBER, of(Count.PACKETS_TO_CLIENT))
+            .with("Bytes to clients", "bytesToClients", OutputSchema.NUMBER, of(Count.BYTES_TO_CLIENT))
+            .optional(
+                    "Stops at",
+                    "deadline",
+                    OutputSchema.TEXT,
+                    now -> now.relaying().deadline());
+
+    private static final OutputFields<RelayUsage.User> USER = OutputFields.<RelayUsage.User>of()
+            .with("allocations", OutputSchema.NUMBER, RelayUsage.User::allocations)
+            .with("packetsToPeers", OutputSchema.NUMBER, RelayUsage.User::packetsToPeer)
+            .with("bytesToPeers", OutputSchema.NUMBER, RelayUsage.User::bytesToPeer)
+            .with("packetsToClients", OutputSchema.NUMBER, RelayUsage.User::packetsToClient)
+            .with("bytesToClients", OutputSchema.NUMBER, RelayUsage.User::bytesToClient);
+
+    static final OutputFields<TurnStatus> FIELDS = NUMBERS.with(
+                    "users", OutputSchema.map(USER), now -> now.usage().users())
+            .with("refused", OutputSchema.map(OutputSchema.NUMBER), TurnStatus::refused)
+            .with("keys", OutputSchema.map(OutputSchema.NUMBER), TurnStatus::allocationsByKey)
+            .withText(TurnStatus::text);
+
+    private static OutputFields.Getter<TurnStatus, Number> of(Count count) {
+        return now -> now.usage().count(count);
+    }
+
+    private Map<String, Long> refused() {
+        Map<String, Long> counts = new LinkedHashMap<>();
+        refusals.forEach(refusal -> counts.put(refusal.label(), refusal.count()));
+        return counts;
+    }
+
+    private Map<String, Long> allocationsByKey() {
+        Map<String, Long> counts = new LinkedHashMap<>();
+        keys.forEach((label, use) -> counts.put(label, use.allocations()));
+        return counts;
+    }
+
+    private String text() {
+        StringBuilder text = new StringBuilder(NUMBERS.text(this));
+        if (!usage.users().isEmpty()) {
+            text.append("Users:\n");
+            usage.users().entrySet().stream()
+                    .limit(MAX_USERS_SHOWN)
+                    .forEach(user -> text.append("  ")
+                            .append(TerminalEscaper.of(user.getKey()))
+                            .append("  ")
+                            .append(user.getValue().allocations())
+                            .append(" allocations, to peers ")
+                            .append(user.getValue().bytesToPeer())
+                            .append(" bytes, to clients ")
+                            .append(user.getValue().bytesToClient())
+                            .append(" bytes\n"));
+        }
+        if (!keys.isEmpty()) {
+            text.append("Allocations by key since the node started:\n");
+            keys.forEach((label, use) -> text.append("  ")
+                    .append(label)
+                    .append("  ")
+                    .append(use.allocations())
+                    .append(", the last at ")
+                    .append(use.last())
+                    .append('\n'));
+        }
+        if (!refusals.isEmpty()) {
+            text.append("Refused and dropped since the relay started:\n");
+            refusals.forEach(refusal -> text.append("  ")
+                    .append(refusal.label())
+                    .append("  ")
+                    .append(refusal.count())
+                    .append('\n'));
+        }
+        return text.toString();
+    }
+
+    private int over(Transport one, Transport other) {
+        return usage.allocations().getOrDefault(one, 0) + usage.allocations().getOrDefault(other, 0);
+    }
+}

@@ -1,0 +1,79 @@
+package org.trestle.feature.upload;
+
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.NodeHooks;
+import org.trestle.feature.upload.catalog.UploadSettingsStore;
+import org.trestle.feature.upload.storage.S3BucketProvider;
+import org.trestle.store.blob.DiskBlobStore;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
+
+/** Registers HTTP upload (XEP-0363) with the node. */
+public final class UploadCapability {
+    public static final Capability DECLARATION = Capability.builder()
+            .feature(UploadFeature::new)
+            .commands(UploadCommands::definitions)
+            .table("upload-policy", CONFIGURATION)
+            // A rollback must not disconnect the bucket that holds the uploaded files.
+            .table("upload-bucket", DURABLE_STATE)
+            .table("of-account.uploads", DURABLE_STATE)
+            .metric("upload.failures", "Uploads and downloads that failed because of the server or its storage.")
+            .metric("upload.files", "Uploaded files and open slots in the cluster.")
+            .metric("upload.transferred", "Bytes of files received from and sent to clients, by `direction`.")
+            .metric("upload.underreplicated", "Uploaded files that had too few copies at the latest check.")
+            .alarm(
+                    UploadDiagnostics.UPLOAD_DISK_FULL,
+                    "A node refuses uploads, because its disk has reached the reserve for its other data.")
+            .alarm(
+                    UploadDiagnostics.UPLOADS_AT_RISK,
+                    "A node cannot restore the missing or damaged copies of uploaded files.")
+            .alarm(UploadDiagnostics.UPLOADS_LOST, "No node and no bucket has an intact copy of some uploaded files.")
+            .alarm(
+                    UploadDiagnostics.S3_UNAVAILABLE,
+                    "A node cannot use the S3 bucket for uploads. New files stay on the nodes' disks meanwhile.")
+            .build();
+
+    private UploadCapability() {}
+
+    /** @param guestUrl supplies the URL that an operator has set for guests, or null */
+    public static void install(NodeContext node, Supplier<@Nullable String> guestUrl) throws IOException {
+        Path data = node.config().data();
+        UploadService uploads = new UploadService(
+                node.cluster(),
+                new DiskBlobStore(data.resolve(UploadService.DIRECTORY), DiskBlobStore.aboveReserve(data)),
+                S3BucketProvider::connectToS3,
+                () -> linkOrigin(guestUrl.get(), node),
+                node.timers(),
+                node.metrics());
+        UploadDiagnostics diagnostics =
+                new UploadDiagnostics(node.config().node().name(), uploads);
+
+        NodeHooks hooks = node.hooks();
+        hooks.add(new UploadCommands(uploads, diagnostics));
+        hooks.addFileTransfer(new FileTransferEndpoints() {
+            @Override
+            public @Nullable Uploads uploads() {
+                return uploads.isOffered() ? uploads : null;
+            }
+        });
+        hooks.addRoute(uploads.route());
+        hooks.addAlarms(diagnostics);
+        hooks.addBackupSection(new UploadBackup(uploads));
+        hooks.addFileCopies(new NodeHooks.FileCopies(uploads::soleCopies, uploads::countDamagedCopies));
+        hooks.addSecrets(new UploadSettingsStore(node.cluster().tables())::secrets);
+    }
+
+    /** Returns the most public origin for download links, because users share them with people outside the network. */
+    private static @Nullable String linkOrigin(@Nullable String guestUrl, NodeContext node) {
+        return guestUrl != null && guestUrl.matches("https://[^/]+")
+                ? guestUrl
+                : node.origin().certified(node.primaryDomain());
+    }
+}

@@ -1,0 +1,167 @@
+package org.trestle.feature.upload.catalog;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.ConcurrencyLimiter;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaErrorException;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.feature.AccountTaskQueue;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
+
+/**
+ * Issues upload slots (XEP-0363) within the quotas. Each slot is committed to a replicated table, so any node can
+ * accept the upload. A slot counts against the quotas until it is used or expires. Thread-safe.
+ */
+public final class SlotIssuer {
+    /** How long a slot is valid. An upload in progress extends it. */
+    public static final Duration SLOT_LIFETIME = Duration.ofMinutes(10);
+
+    public static final int MAX_FILES_PER_ACCOUNT = 2000;
+    static final int MAX_PENDING_REQUESTS_PER_ACCOUNT = 64;
+
+    private final Tables tables;
+    private final UploadStore store;
+    private final UploadSettingsStore settings;
+    private final Supplier<Instant> clock;
+    private final Counter refusals;
+    private final SecureRandom random = new SecureRandom();
+    private final AccountTaskQueue queue = new AccountTaskQueue();
+    private final ConcurrencyLimiter pending = new ConcurrencyLimiter(MAX_PENDING_REQUESTS_PER_ACCOUNT);
+
+    public SlotIssuer(
+            Tables tables,
+            UploadStore store,
+            UploadSettingsStore settings,
+            Supplier<Instant> clock,
+            MeterRegistry registry) {
+        this.tables = tables;
+        this.store = store;
+        this.settings = settings;
+        this.clock = clock;
+        this.refusals = ResourceBudget.observe(
+                LimitedResource.UPLOAD_STORAGE,
+                () -> store.totals().bytes(),
+                () -> settings.policy().totalBytes(),
+                registry);
+    }
+
+    /**
+     * Issues an upload slot. The stage completes when every reachable node has applied it, and fails with
+     * {@link StanzaErrorException} if a quota is reached.
+     */
+    public CompletionStage<UploadRecord> issue(
+            BareJid account, LoginCredential credential, String filename, long size, @Nullable String contentType) {
+        String name = UploadNameSanitizer.fileName(filename);
+        String type = UploadNameSanitizer.contentType(contentType);
+        if (!pending.tryAcquire(account.toString())) {
+            return CompletableFuture.failedFuture(
+                    refusal("too many slot requests are in progress; retry in a moment", null));
+        }
+        CompletionStage<UploadRecord> slot =
+                queue.submit(account, () -> reserve(account.toString(), credential, name, size, type));
+        return slot.whenComplete((issued, failure) -> pending.release(account.toString()))
+                .thenCompose(issued -> tables.awaitAppliedEverywhere().thenApply(everywhere -> issued));
+    }
+
+    private CompletionStage<UploadRecord> reserve(
+            String account, LoginCredential credential, String name, long size, String type) {
+        StanzaErrorException refusal = checkQuotas(account, 1, size);
+        // Check for space in the replicated state. Upload records have a lower priority than other account data, so
+        // that they cannot crowd out rosters.
+        if (refusal == null && !tables.admits(LimitedResource.STATE_ACCOUNT_DATA, Priority.ANONYMOUS)) {
+            refusal = refusal("the server cannot keep track of more files; ask its administrator", null);
+        }
+        if (refusal != null) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+        Instant now = clock.get();
+        UploadRecord slot = new UploadRecord(
+                account,
+                randomHex(),
+                name,
+                type,
+                size,
+                now,
+                new UploadRecord.Reserved(randomHex(), now.plus(SLOT_LIFETIME), credential),
+                Change.ABSENT);
+        return store.save(slot).thenCompose(saved -> {
+            // Check the quotas again after the commit, because other nodes may have issued slots concurrently. The
+            // totals now include every slot that precedes this one in the Raft log.
+            StanzaErrorException exceeded = checkQuotas(account, 0, 0);
+            return exceeded == null
+                    ? CompletableFuture.completedFuture(slot)
+                    : store.delete(List.of(slot)).thenCompose(deleted -> CompletableFuture.failedFuture(exceeded));
+        });
+    }
+
+    private @Nullable StanzaErrorException checkQuotas(String account, int moreFiles, long moreBytes) {
+        UploadPolicy policy = settings.policy();
+        UploadStore.Totals own = store.totals(account);
+        long excessBytes = own.bytes() + moreBytes - policy.accountBytes();
+        if (excessBytes > 0 || own.files() + moreFiles > MAX_FILES_PER_ACCOUNT) {
+            return refusal(
+                    "your upload quota of " + policy.accountBytes() + " bytes or " + MAX_FILES_PER_ACCOUNT
+                            + " files is used up; space is freed as your files expire",
+                    whenFreed(account, excessBytes, policy));
+        }
+        if (store.totals().bytes() + moreBytes > policy.totalBytes()) {
+            refusals.increment();
+            return refusal("the server's storage for uploads is full; ask its administrator", null);
+        }
+        return null;
+    }
+
+    /**
+     * Returns the earliest time at which expiring files of the account will have freed {@code bytes} bytes and at least
+     * one file, or null if they never will.
+     */
+    private @Nullable Instant whenFreed(String account, long bytes, UploadPolicy policy) {
+        long freed = 0;
+        for (UploadRecord upload : store.of(account)
+                .sorted(Comparator.comparing(each -> each.expiry(policy)))
+                .toList()) {
+            freed += upload.size();
+            if (freed >= bytes) {
+                return upload.expiry(policy);
+            }
+        }
+        return null;
+    }
+
+    /** Returns a temporary error, with the time at which a retry can succeed if that is known (XEP-0363 5). */
+    private static StanzaErrorException refusal(String text, @Nullable Instant retry) {
+        Element stamp = retry == null
+                ? null
+                : Element.of("retry", FileTransferEndpoints.Uploads.NAMESPACE)
+                        .attribute(
+                                "stamp", retry.truncatedTo(ChronoUnit.SECONDS).toString())
+                        .build();
+        return new StanzaErrorException(
+                new StanzaError(StanzaError.Type.WAIT, StanzaError.Condition.RESOURCE_CONSTRAINT, text, stamp));
+    }
+
+    private String randomHex() {
+        byte[] bytes = new byte[UploadRecord.RANDOM_BYTES];
+        random.nextBytes(bytes);
+        return HexFormat.of().formatHex(bytes);
+    }
+}

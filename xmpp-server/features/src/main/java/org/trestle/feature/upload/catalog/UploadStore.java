@@ -1,0 +1,160 @@
+package org.trestle.feature.upload.catalog;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.UnreadableDataException;
+
+/**
+ * Stores the {@link UploadRecord}s in a replicated table keyed by account, so that they are deleted with their account.
+ * It also maintains the totals for the quotas, and an index by upload ID, because a file's URL must not reveal the
+ * account. Thread-safe.
+ */
+public final class UploadStore implements AutoCloseable {
+    public static final String TABLE = Accounts.DATA_TABLE_PREFIX + "uploads";
+
+    private static final int DELETE_BATCH_ROWS = 100;
+
+    private final Tables tables;
+    private final Object lock = new Object();
+    private final Map<String, Indexed> byId = new ConcurrentHashMap<>();
+    private final Map<String, Totals> byAccount = new ConcurrentHashMap<>();
+    private final ListenerRegistration subscription;
+    private volatile Totals total = Totals.NONE;
+
+    /** The number and total size of a set of uploads, counting both reserved slots and stored files. */
+    public record Totals(int files, long bytes) {
+        static final Totals NONE = new Totals(0, 0);
+
+        private Totals plus(int sign, long size) {
+            return new Totals(files + sign, bytes + sign * size);
+        }
+    }
+
+    private record Indexed(String key, long size) {}
+
+    public UploadStore(Tables tables) {
+        this.tables = tables;
+        this.subscription = tables.watch(TABLE, this::index);
+        synchronized (lock) {
+            tables.rows(TABLE).forEach(row -> index(null, row));
+        }
+    }
+
+    private void index(@Nullable Row before, @Nullable Row after) {
+        Row row = after == null ? before : after;
+        UploadRecord upload = decode(row);
+        if (row == null || upload == null) {
+            return;
+        }
+        synchronized (lock) {
+            Indexed previous = after == null
+                    ? byId.remove(upload.id())
+                    : byId.put(upload.id(), new Indexed(row.key(), upload.size()));
+            if (previous != null) {
+                count(upload.account(), -1, previous.size());
+            }
+            if (after != null) {
+                count(upload.account(), 1, upload.size());
+            }
+        }
+    }
+
+    private void count(String account, int sign, long size) {
+        Totals now = totals(account).plus(sign, size);
+        if (now.files() == 0) {
+            byAccount.remove(account);
+        } else {
+            byAccount.put(account, now);
+        }
+        total = total.plus(sign, size);
+    }
+
+    /** Decodes a row. Returns null if the row is null or is in the format of a later release. */
+    public static @Nullable UploadRecord decode(@Nullable Row row) {
+        try {
+            return row == null ? null : UploadRecord.decode(row);
+        } catch (UnreadableDataException unreadable) {
+            return null;
+        }
+    }
+
+    public @Nullable UploadRecord get(String id) {
+        Indexed indexed = byId.get(id);
+        return indexed == null ? null : decode(tables.get(TABLE, indexed.key()));
+    }
+
+    /** Returns a snapshot of all uploads, ordered by account. Each is decoded when the stream reaches it. */
+    public Stream<UploadRecord> all() {
+        return decoded(tables.rows(TABLE));
+    }
+
+    public Stream<UploadRecord> of(String account) {
+        return decoded(tables.rows(TABLE, account + "/"));
+    }
+
+    private static Stream<UploadRecord> decoded(List<Row> rows) {
+        return rows.stream().map(UploadStore::decode).filter(Objects::nonNull);
+    }
+
+    public Totals totals() {
+        return total;
+    }
+
+    public Totals totals(String account) {
+        return byAccount.getOrDefault(account, Totals.NONE);
+    }
+
+    /**
+     * Saves a record unless its row has changed since the record was read. The stage completes with false on such a
+     * conflict.
+     */
+    public CompletionStage<Boolean> save(UploadRecord upload) {
+        return tables.commit(Change.of()
+                        .put(TABLE, upload.key(), upload.encode(), upload.version())
+                        .build())
+                .thenApply(Tables.Outcome::applied);
+    }
+
+    /** Deletes records in whatever state they are. Their content is removed by the nodes that hold it. */
+    public CompletionStage<Void> delete(List<UploadRecord> uploads) {
+        CompletionStage<Void> done = CompletableFuture.completedFuture(null);
+        for (int from = 0; from < uploads.size(); from += DELETE_BATCH_ROWS) {
+            Change.Builder change = Change.of();
+            uploads.subList(from, Math.min(uploads.size(), from + DELETE_BATCH_ROWS))
+                    .forEach(upload -> change.delete(TABLE, upload.key()));
+            done = done.thenCompose(previous -> tables.commit(change.build())).thenAccept(outcome -> {});
+        }
+        return done;
+    }
+
+    /**
+     * Registers a listener that is called whenever the record of a stored file is changed or deleted. It receives the
+     * file's previous state, and runs on the thread that applies the Raft log. A replay of the log reports old changes
+     * again, so the listener must read the current record before it acts.
+     */
+    public ListenerRegistration onReplaced(Consumer<UploadRecord.Stored> listener) {
+        return tables.watch(TABLE, (before, after) -> {
+            UploadRecord previous = decode(before);
+            if (previous != null && previous.state() instanceof UploadRecord.Stored stored) {
+                listener.accept(stored);
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        subscription.close();
+    }
+}

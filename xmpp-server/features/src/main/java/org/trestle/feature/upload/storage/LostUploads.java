@@ -1,0 +1,99 @@
+package org.trestle.feature.upload.storage;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.feature.upload.catalog.UploadRecord;
+import org.trestle.store.blob.VerifyingInputStream;
+
+/** Finds the uploaded files of which no intact copy can be read, and remembers them for the alarm. Thread-safe. */
+public final class LostUploads {
+    private final UploadContentStore contents;
+
+    /** The IDs of the lost files. It has at most one element for each upload record. */
+    private final Set<String> ids = ConcurrentHashMap.newKeySet();
+
+    LostUploads(UploadContentStore contents) {
+        this.contents = contents;
+    }
+
+    /** Opens a copy of a file after reading it once to verify its checksum. Tries every location. Blocks. */
+    public InputStream openIntactCopy(UploadRecord upload, UploadRecord.Stored file) throws IOException {
+        return new VerifyingInputStream(findIntactCopy(upload, file).open(0), upload.size(), file.sha256());
+    }
+
+    private UploadContentStore.Source findIntactCopy(UploadRecord upload, UploadRecord.Stored file) throws IOException {
+        Set<String> reasons = new LinkedHashSet<>();
+        for (UploadContentStore.Source source : contents.sources(upload, file)) {
+            try (InputStream content = new VerifyingInputStream(source.open(0), upload.size(), file.sha256())) {
+                content.transferTo(OutputStream.nullOutputStream());
+                ids.remove(upload.id());
+                return source;
+            } catch (IOException unusable) {
+                reasons.add(FailureCauses.describe(unusable));
+            }
+        }
+        if (!mayBeUnreachable(file)) {
+            ids.add(upload.id());
+        }
+        throw new IOException(String.join("; ", reasons));
+    }
+
+    /** Returns whether a member that is down, or a bucket that is unavailable, may still have a copy. */
+    private boolean mayBeUnreachable(UploadRecord.Stored file) {
+        return !contents.cluster.serving()
+                || (file.inS3() && contents.bucket.failure() != null)
+                || contents.cluster.status().peers().stream()
+                        .anyMatch(peer -> !peer.up() && file.holders().contains(peer.id()));
+    }
+
+    /** Reads a whole file. Returns why no intact copy can be read now, or null if one can. Blocks. */
+    public @Nullable String check(UploadRecord upload) {
+        UploadRecord.Stored file = upload.stored();
+        try {
+            if (file != null) {
+                findIntactCopy(upload, file);
+            }
+            return null;
+        } catch (IOException unreadable) {
+            return FailureCauses.describe(unreadable);
+        }
+    }
+
+    /**
+     * Like {@link #check}, but reads only the last byte of a file that is not known to be damaged. Blocks.
+     */
+    public @Nullable String probe(UploadRecord upload) {
+        UploadRecord.Stored file = upload.stored();
+        if (file == null || ids.contains(upload.id()) || contents.suspects.contains(upload.id())) {
+            return check(upload);
+        }
+        try (InputStream content = contents.open(upload, file, upload.size() - 1)) {
+            content.transferTo(OutputStream.nullOutputStream());
+            return null;
+        } catch (IOException unreadable) {
+            return check(upload);
+        }
+    }
+
+    /** Forgets the files that have been deleted, or that can be read again. Blocks. */
+    void recheck() {
+        for (String id : List.copyOf(ids)) {
+            UploadRecord upload = contents.store.get(id);
+            if (upload == null || check(upload) == null) {
+                ids.remove(id);
+            }
+        }
+    }
+
+    /** Returns the number of existing files that this node has found to be lost. */
+    public long count() {
+        return ids.stream().filter(id -> contents.store.get(id) != null).count();
+    }
+}

@@ -1,0 +1,465 @@
+package org.trestle.server;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.Capability;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.sasl.SaslMechanisms;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.time.Timers;
+import org.trestle.feature.calls.live.GuestAdmissionStore;
+import org.trestle.feature.federation.Federation;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.store.Store;
+import org.trestle.xmpp.component.ComponentNames;
+import org.trestle.xmpp.component.Components;
+import org.trestle.xmpp.endpoint.DeliveryServices;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.EndpointContext;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.FederationGateway;
+import org.trestle.xmpp.endpoint.PendingUnbinds;
+import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
+import org.trestle.xmpp.endpoint.SessionMeters;
+import org.trestle.xmpp.endpoint.SessionReplicas;
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.batch.CommitBatcher;
+import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureDispatcher;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
+import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.replication.FailoverCoordinator;
+import org.trestle.xmpp.replication.SessionReplicator;
+import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.route.Router;
+import org.trestle.xmpp.route.delivery.RouterDependencies;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionContext;
+import org.trestle.xmpp.session.Sessions;
+import org.trestle.xmpp.session.binding.SessionBindingBackend;
+import org.trestle.xmpp.sm.EndedSessionHandledCounts;
+import org.trestle.xmpp.sm.ResumeHandler;
+import org.trestle.xmpp.sm.StreamManagementFactory;
+import org.trestle.xmpp.stream.LoginListener;
+import org.trestle.xmpp.stream.StreamError;
+
+/**
+ * Builds and owns the parts of the server above the stream layer. It can be built on any thread, and {@link #close} is
+ * called once.
+ */
+final class RoutingAndSessionWiring {
+    /** The interval of the periodic checks of endpoints. */
+    static final Duration TICK = Duration.ofSeconds(1);
+
+    /**
+     * The dependencies of a server.
+     *
+     * @param domains the configured domains, in addition to those in the replicated state
+     * @param services the external services (XEP-0215)
+     * @param logins the listener for logins
+     * @param capabilities the capabilities whose features are installed after those of the core
+     */
+    record Dependencies(
+            Cluster cluster,
+            Store store,
+            SaslMechanisms mechanisms,
+            Accounts accounts,
+            CallBridges callBridges,
+            Supplier<? extends Collection<String>> domains,
+            SessionLimits limits,
+            FeatureContext.Product product,
+            Timers timers,
+            MeterRegistry registry,
+            ExtDiscoServiceProvider services,
+            LoginListener logins,
+            List<Capability> capabilities) {
+
+        /** Creates dependencies without external services (XEP-0215), a login listener or capabilities. */
+        Dependencies(
+                Cluster cluster,
+                Store store,
+                SaslMechanisms mechanisms,
+                Accounts accounts,
+                CallBridges callBridges,
+                Supplier<? extends Collection<String>> domains,
+                SessionLimits limits,
+                FeatureContext.Product product,
+                Timers timers,
+                MeterRegistry registry) {
+            this(
+                    cluster,
+                    store,
+                    mechanisms,
+                    accounts,
+                    callBridges,
+                    domains,
+                    limits,
+                    product,
+                    timers,
+                    registry,
+                    ExtDiscoServiceProvider.NONE,
+                    LoginListener.NONE,
+                    List.of());
+        }
+    }
+
+    private final Timers timers;
+    private final Cluster cluster;
+    private final ClusterSessionDirectory directory;
+    private final LocalDomains domains;
+    private final Endpoints endpoints = new Endpoints(this::onEndpointRemoved);
+    private final PendingUnbinds unbinds;
+    private final FeatureDispatcher features;
+    private final ExpiredGuestAccountCleaner guests;
+    private final GuestSessionCounter guestSessions;
+    private final SessionMemoryBudgets memory;
+    private final Router router;
+    private final EndpointContext context;
+    private final FailoverCoordinator failover;
+    private final SessionBindingBackend clientHost;
+    private final Sessions sessions;
+    private final Components components;
+    private final StreamDrainer drainer;
+    private final ComponentIqRequester requests;
+    private final Supplier<List<String>> connected;
+    private final ListenerRegistration serving;
+    private final DeferredReplicas replicas = new DeferredReplicas();
+    private volatile FederationGateway federation = FederationGateway.NONE;
+    private volatile boolean open = true;
+    private volatile Timers.@Nullable Timer tickTimer;
+
+    RoutingAndSessionWiring(Dependencies dependencies) {
+        this(dependencies, dependencies.cluster().bus()::loop);
+    }
+
+    /** @param loops chooses the event loop of a session that this node adopts without a client connection */
+    RoutingAndSessionWiring(Dependencies dependencies, Supplier<? extends EventExecutor> loops) {
+        cluster = dependencies.cluster();
+        timers = dependencies.timers();
+        directory = cluster.directory();
+        domains = new LocalDomains(cluster.tables(), dependencies.domains());
+        guests = new ExpiredGuestAccountCleaner(cluster, timers, dependencies.registry());
+        guestSessions = new GuestSessionCounter(cluster, dependencies.accounts());
+        unbinds = new PendingUnbinds(cluster::serving);
+        ComponentNames names = new ComponentNames(dependencies.callBridges(), domains);
+        connected = () -> names.connected(cluster.directory());
+        DeliveryServices delivery = new DeliveryServices(
+                new CommitBatcher(timers, cluster.tables()::batch),
+                new LogDeliveryQueue(timers),
+                replicas,
+                () -> federation);
+        FeatureServices services = new FeatureServices(
+                cluster,
+                dependencies.store(),
+                dependencies.accounts(),
+                dependencies.callBridges(),
+                domains,
+                endpoints,
+                delivery,
+                dependencies.limits(),
+                dependencies.services(),
+                timers,
+                dependencies.registry());
+        RouteHooks hooks = new RouteHooks();
+        features = new FeatureDispatcher(
+                XmppFeatureCatalog.all(dependencies.capabilities()),
+                services,
+                hooks,
+                new DeferredRouter(),
+                connected,
+                dependencies.product());
+        JidPriorityClassifier priorities = new JidPriorityClassifier(
+                dependencies.accounts(),
+                domains,
+                names::isComponent,
+                features::isInfrastructure,
+                new GuestAdmissionStore(services.cluster().tables())::spaceOf);
+        memory = new SessionMemoryBudgets(dependencies.limits(), endpoints, priorities, dependencies.registry());
+        router = new Router(
+                new RouterDependencies(
+                        cluster,
+                        domains,
+                        endpoints,
+                        delivery,
+                        dependencies.limits(),
+                        priorities,
+                        memory,
+                        timers,
+                        dependencies.registry()),
+                names::isComponent,
+                features,
+                hooks);
+        SessionReplicator replicator = new SessionReplicator(
+                cluster,
+                endpoints,
+                delivery.fromLog(),
+                router.failover(),
+                timers,
+                dependencies.limits().management(),
+                memory,
+                priorities);
+        replicas.store = replicator.replicas();
+        router.receiveFrames(replicator::receive);
+        requests = new ComponentIqRequester(router, timers);
+        features.iqResponses(ComponentIqRequester.PREFIX, requests::onResponse);
+        context = new EndpointContext(
+                router,
+                dependencies.limits(),
+                timers,
+                new SessionMeters(dependencies.registry()),
+                dependencies.logins(),
+                replicator,
+                priorities,
+                memory);
+        EndedSessionHandledCounts history =
+                new EndedSessionHandledCounts(dependencies.limits().management().remembered());
+        StreamManagementFactory streamManagers = new StreamManagementFactory(
+                context,
+                router.failover(),
+                history,
+                directory::appliedIndex,
+                features::needsShortResumption,
+                features.wakeup(),
+                replicator::newWriter);
+        SessionContext sessionContext = new SessionContext(
+                context, router.failover(), features.rules(), features::nonza, streamManagers::create);
+        sessions = new Sessions(cluster, endpoints, unbinds, sessionContext, features, dependencies.registry());
+        failover = new FailoverCoordinator(cluster, sessions, endpoints, replicator, () -> fencedError(cluster));
+        clientHost = new SessionBindingBackend(
+                cluster,
+                sessions,
+                endpoints,
+                dependencies.mechanisms(),
+                domains,
+                features,
+                new ResumeHandler(cluster, sessions, endpoints, history, failover.remoteResumption()),
+                dependencies.registry());
+        components = new Components(cluster, names, endpoints, unbinds, context, router.componentDelivery());
+        drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newHandover(loops), replicator);
+        domains.onRemoved(this::onDomainRemoved);
+        serving = cluster.onServing(this::onServingChanged);
+        tick();
+    }
+
+    private void onEndpointRemoved(Endpoint endpoint) {
+        router.onEndpointRemoved(endpoint);
+    }
+
+    /** Gives the features access to the replicas, whose store is created after they have begun to follow the log. */
+    private static final class DeferredReplicas implements SessionReplicas {
+        private volatile @Nullable SessionReplicas store;
+
+        @Override
+        public boolean hasReplica(String session) {
+            SessionReplicas known = store;
+            return known != null && known.hasReplica(session);
+        }
+
+        @Override
+        public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry, boolean copy) {
+            SessionReplicas known = store;
+            if (known != null) {
+                known.appendFromLog(session, stanza, logIndex, indexInEntry, copy);
+            }
+        }
+    }
+
+    /** Gives the features access to the router, which is created after they are installed. */
+    private final class DeferredRouter implements StanzaRouter {
+        @Override
+        public void route(Stanza stanza, @Nullable StanzaSource source) {
+            router.route(stanza, source);
+        }
+
+        @Override
+        public @Nullable StanzaError routeOnBehalfOf(Jid originator, Stanza stanza, @Nullable StanzaSource source) {
+            return router.routeOnBehalfOf(originator, stanza, source);
+        }
+
+        @Override
+        public boolean routeWhenServing(Message message) {
+            return router.routeWhenServing(message);
+        }
+
+        @Override
+        public DeliveryPaths paths() {
+            return router.paths();
+        }
+    }
+
+    /** Returns the stream error for connections that end because the node has stopped serving. */
+    static StreamError fencedError(Cluster cluster) {
+        String cause = cluster.isWithdrawn() ? "the disk of this node has stalled" : "this node has lost quorum";
+        return StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, cause + "; connect to another node");
+    }
+
+    private void onServingChanged(boolean now) {
+        if (!now) {
+            components.endAll(fencedError(cluster));
+        }
+    }
+
+    /** Closes the streams of a domain that is no longer served (RFC 6120 4.9.3.6). */
+    private void onDomainRemoved(String domain) {
+        StreamError error =
+                StreamError.of(StreamError.Condition.HOST_GONE, "the domain " + domain + " is no longer served");
+        for (Endpoint endpoint : endpoints.all()) {
+            String of = endpoint.address().domain();
+            if (endpoint instanceof ClientSession ? of.equals(domain) : of.endsWith("." + domain)) {
+                endpoint.close(error);
+            }
+        }
+    }
+
+    private void tick() {
+        if (open) {
+            endpoints.tick();
+            memory.tick();
+            unbinds.tick();
+            router.tick();
+            guests.tick();
+            tickTimer = timers.after(TICK, this::tick);
+        }
+    }
+
+    /**
+     * Returns the parts of this server that federation uses. Federation is refused for the domains that are reserved
+     * for Jitsi Meet's accounts.
+     */
+    Federation.Host federationHost(MeterRegistry registry) {
+        return new Federation.Host(
+                cluster,
+                endpoints,
+                context,
+                router::isLocalDomain,
+                domain -> domains.test(domain) ? !features.isReserved(domain) : router.isFederatedService(domain),
+                domains,
+                drainer::acceptsComponents,
+                gateway -> federation = gateway,
+                registry);
+    }
+
+    SessionBindingBackend clientHost() {
+        return clientHost;
+    }
+
+    Sessions sessions() {
+        return sessions;
+    }
+
+    GuestSessionCounter guestSessions() {
+        return guestSessions;
+    }
+
+    Components components() {
+        return components;
+    }
+
+    SessionMemoryBudgets memory() {
+        return memory;
+    }
+
+    Router router() {
+        return router;
+    }
+
+    FeatureDispatcher features() {
+        return features;
+    }
+
+    ComponentIqRequester requests() {
+        return requests;
+    }
+
+    /** Returns the components whose active connection is on this node. */
+    List<DomainJid> activeLocalComponents() {
+        return connected.get().stream()
+                .filter(domain -> {
+                    ComponentConnectionEntry active = directory.active(domain);
+                    return active != null && active.node().equals(cluster.self());
+                })
+                .map(DomainJid::of)
+                .toList();
+    }
+
+    /** Returns the sessions and component connections of this node that the cluster's directory lists. */
+    Stream<ConnectedPeerInfo> online() {
+        return endpoints.all().stream()
+                .filter(endpoint -> ConnectedPeerInfo.isInDirectory(endpoint, directory))
+                .map(endpoint -> ConnectedPeerInfo.of(endpoint, directory));
+    }
+
+    StreamDrainer drainer() {
+        return drainer;
+    }
+
+    DrainProgress remaining() {
+        return drainer.remaining(components.size());
+    }
+
+    /**
+     * Ends all streams and accepts no new ones.
+     *
+     * @param nodeStopping whether the node is stopping; resumable sessions then lose only their connections and continue on
+     *     another node
+     */
+    void close(String text, boolean nodeStopping) {
+        open = false;
+        drainer.close();
+        Timers.Timer timer = tickTimer;
+        if (timer != null) {
+            timer.cancel();
+        }
+        serving.close();
+        failover.stopAcceptingSessions();
+        sessions.close();
+        components.close();
+        StreamError error = StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, text);
+        if (nodeStopping) {
+            sessions.disconnectAll(error);
+        } else {
+            sessions.endAll(error);
+        }
+        components.endAll(error);
+        domains.close();
+    }
+
+    /** Completes when the pending removals of directory entries have succeeded or failed. */
+    CompletionStage<Void> settled() {
+        return unbinds.settled();
+    }
+
+    /** Stops listening to the cluster. Called after all streams have closed. */
+    void closeRouter(boolean nodeStopping) {
+        router.close(); // Close the router first: it uses the features when it reroutes returned stanzas.
+        if (!nodeStopping) {
+            // Stop replication only if the node keeps running. A stopping node must go on replicating, because stanzas
+            // can still arrive for its sessions.
+            failover.close();
+        }
+        features.close(nodeStopping);
+        guests.close();
+        guestSessions.close();
+    }
+}

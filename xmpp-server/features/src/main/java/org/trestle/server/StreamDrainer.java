@@ -1,0 +1,320 @@
+package org.trestle.server;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.component.ComponentDrainer;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.replication.SessionHandover;
+import org.trestle.xmpp.replication.SessionReplicator;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.Sessions;
+import org.trestle.xmpp.stream.StreamRedirector;
+
+/**
+ * Drains this node for {@code node drain}, {@code xmpp drain} and a graceful shutdown, and decides whether it accepts new
+ * connections. Thread-safe.
+ *
+ * <p>A resumable session never gets a stream error, because clients such as Jitsi's then forget their resumption ID. Its
+ * connection is closed, and if the client does not resume elsewhere soon, another node adopts the session. Other sessions end
+ * with {@code see-other-host}. A drain proceeds in steps, so that the other nodes do not get all logins at once.
+ */
+final class StreamDrainer {
+    private static final Logger LOG = LoggerFactory.getLogger(StreamDrainer.class);
+
+    /**
+     * How long a shutdown waits for its sessions to move to other nodes. The standby node takes over any that remain.
+     */
+    static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(15);
+
+    private static final Duration STEP = Duration.ofMillis(250);
+    private static final Duration SHUTDOWN_STEP = Duration.ofMillis(100);
+
+    /** A drain disconnects all clients within this many steps, which is half a minute. */
+    private static final int MAX_STEPS = 120;
+
+    private static final int MIN_SESSIONS_PER_STEP = 20;
+
+    /**
+     * How long a drain waits for a client to acknowledge the stanzas sent to it, or for the client's last stanzas to
+     * reach their recipients.
+     */
+    private static final Duration ACK_TIMEOUT = Duration.ofSeconds(5);
+
+    /**
+     * How long a disconnected client gets to resume on another node before a peer is asked to adopt its session. Most
+     * clients resume within this time, so that their sessions move only once.
+     */
+    private static final Duration RESUME_GRACE = Duration.ofSeconds(4);
+
+    /**
+     * How long a session that was bound during a drain is left alone, so that its client can enable stream resumption.
+     */
+    private static final Duration ENABLE_GRACE = Duration.ofSeconds(2);
+
+    private final Cluster cluster;
+    private final Timers timers;
+    private final Endpoints endpoints;
+    private final Sessions sessions;
+    private final SessionHandover handover;
+    private final SessionReplicator replicator;
+    private final Object lock = new Object();
+
+    /** Maps each session ID to the time, in nanoseconds, at which the drain started to disconnect that session. */
+    private final Map<String, Long> reachedAtNanos = new HashMap<>();
+
+    private @Nullable StreamRedirector otherNodes;
+    private @Nullable ComponentDrainer componentDrainer;
+    private @Nullable String host;
+    private @Nullable CompletableFuture<Void> shutdown;
+    private long shutdownDeadline;
+    private Timers.@Nullable Timer next;
+    private Instant startedAt = Instant.EPOCH;
+    private int sessionsPerStep;
+    private boolean closed;
+
+    private volatile boolean acceptsClients = true;
+    private volatile boolean acceptsComponents = true;
+    private volatile Runnable onAcceptingChanged = () -> {};
+
+    StreamDrainer(
+            Cluster cluster,
+            Timers timers,
+            Endpoints endpoints,
+            Sessions sessions,
+            SessionHandover handover,
+            SessionReplicator replicator) {
+        this.cluster = cluster;
+        this.timers = timers;
+        this.endpoints = endpoints;
+        this.sessions = sessions;
+        this.handover = handover;
+        this.replicator = replicator;
+    }
+
+    boolean acceptsClients() {
+        return acceptsClients;
+    }
+
+    boolean acceptsComponents() {
+        return acceptsComponents;
+    }
+
+    /** Sets the listener that is called when this node starts or stops accepting connections. It must not block. */
+    void onAcceptingChanged(Runnable listener) {
+        onAcceptingChanged = listener;
+    }
+
+    /** Starts to drain clients and components to other nodes, or cancels the drain if {@code targets} is null. */
+    void drainNode(@Nullable RedirectTargets targets) {
+        synchronized (lock) {
+            otherNodes = targets == null ? null : new StreamRedirector(targets::hasNodes, targets::forClient);
+            componentDrainer = targets == null
+                    ? null
+                    : new ComponentDrainer(
+                            cluster, endpoints, timers, new StreamRedirector(targets::hasNodes, targets::forComponent));
+            restart();
+        }
+    }
+
+    /**
+     * Starts to drain clients but not components. Clients that cannot resume are redirected to {@code target}. A null
+     * target cancels the drain.
+     */
+    void drainClients(@Nullable String target) {
+        synchronized (lock) {
+            host = target;
+            restart();
+        }
+    }
+
+    /** Hands all resumable sessions over at once. Completes when that is done or impossible, and never fails. */
+    CompletionStage<Void> handOverForShutdown() {
+        synchronized (lock) {
+            CompletableFuture<Void> done = shutdown;
+            if (done == null) {
+                done = new CompletableFuture<>();
+                shutdown = done;
+                shutdownDeadline = timers.nanos() + SHUTDOWN_TIMEOUT.toNanos();
+                restart();
+            }
+            return done;
+        }
+    }
+
+    private boolean isActive() {
+        return otherNodes != null || host != null || shutdown != null;
+    }
+
+    private void restart() {
+        reachedAtNanos.clear();
+        startedAt = timers.now();
+        sessionsPerStep = Math.max(MIN_SESSIONS_PER_STEP, (sessions.size() + MAX_STEPS - 1) / MAX_STEPS);
+        step();
+    }
+
+    private void step() {
+        synchronized (lock) {
+            cancelStep();
+            if (closed) {
+                return;
+            }
+            handover.enable(isActive());
+            replicator.setDraining(isActive());
+            updateAccepting();
+            if (!isActive()) {
+                return;
+            }
+            CompletableFuture<Void> stopping = shutdown;
+            next = timers.after(stopping == null ? STEP : SHUTDOWN_STEP, this::step);
+            if (cluster.serving()) {
+                if (componentDrainer != null) {
+                    componentDrainer.step();
+                }
+                handover.step();
+                disconnectClients();
+            }
+            if (stopping != null && isShutdownReady()) {
+                cancelStep();
+                stopping.complete(null);
+            }
+        }
+    }
+
+    /**
+     * Decides whether this node accepts new connections. A draining node normally refuses them, so that proxies and
+     * clients try the next node. The exception is {@code xmpp drain} when no other node accepts sessions: new clients
+     * are then accepted and redirected to the host that was given to that command.
+     */
+    private void updateAccepting() {
+        boolean components = otherNodes == null && shutdown == null;
+        String redirect = components && !handover.isPossible() ? host : null;
+        boolean clients = components && (host == null || redirect != null);
+        sessions.redirectTo(redirect);
+        if (clients != acceptsClients || components != acceptsComponents) {
+            acceptsClients = clients;
+            acceptsComponents = components;
+            onAcceptingChanged.run();
+        }
+    }
+
+    private void disconnectClients() {
+        long now = timers.nanos();
+        int quota = shutdown == null ? sessionsPerStep : Integer.MAX_VALUE;
+        reachedAtNanos.keySet().removeIf(id -> endpoints.get(id) == null);
+        String target = host;
+        StreamRedirector redirector = target == null ? otherNodes : StreamRedirector.to(target);
+        for (Endpoint endpoint : endpoints.all()) {
+            if (!(endpoint instanceof ClientSession session) || session.isHalfClosed() || session.isRestoring()) {
+                continue;
+            }
+            boolean keep = session.isResumable() && handover.isPossible();
+            if (!keep && (redirector == null || !mayRedirect(session, redirector))) {
+                continue;
+            }
+            Long since = reachedAtNanos.get(session.id());
+            if (since == null) {
+                if (quota-- <= 0) {
+                    continue;
+                }
+                // A session that is already detached gets no grace period, because its client is unlikely to resume
+                // soon.
+                since = session.isDetached() ? now - RESUME_GRACE.toNanos() : now;
+                reachedAtNanos.put(session.id(), since);
+            }
+            if (keep) {
+                handOver(session, Duration.ofNanos(now - since));
+            } else if (redirector != null) {
+                session.redirectWhenDrained(
+                        () -> redirector.next(session.stream().connectionPeer()), now - since > ACK_TIMEOUT.toNanos());
+            }
+        }
+    }
+
+    /**
+     * Returns whether the drain may end this session and redirect its client. For a resumable session, this is the last
+     * resort: the operator must have named a host to redirect to, and no other node must be able to continue the
+     * session.
+     */
+    private boolean mayRedirect(ClientSession session, StreamRedirector redirector) {
+        if (session.isResumable()) {
+            return sessions.redirectHost() != null;
+        }
+        boolean justBound = session.since().isAfter(startedAt)
+                && session.since().plus(ENABLE_GRACE).isAfter(timers.now());
+        return shutdown == null && !justBound && redirector.hasTargets();
+    }
+
+    private void handOver(ClientSession session, Duration waited) {
+        session.detach();
+        if (handover.canMoveDetached() && (shutdown != null || waited.compareTo(RESUME_GRACE) >= 0)) {
+            handover.offer(session, waited.compareTo(ACK_TIMEOUT) > 0);
+        }
+    }
+
+    private boolean isShutdownReady() {
+        if (!cluster.serving() || !handover.isPossible()) {
+            return true;
+        }
+        int left = handover.orphanedCount()
+                + count(session -> session.isRestoring() || (session.isResumable() && handover.canMoveDetached()));
+        if (timers.nanos() - shutdownDeadline >= 0) {
+            LOG.warn("the handover did not finish within {} s; sessions left: {}", SHUTDOWN_TIMEOUT.toSeconds(), left);
+            return true;
+        }
+        return !handover.isInProgress() && (left == 0 || handover.isRefusedByAll());
+    }
+
+    private int count(Predicate<ClientSession> filter) {
+        return (int) endpoints.all().stream()
+                .filter(endpoint -> endpoint instanceof ClientSession session && filter.test(session))
+                .count();
+    }
+
+    /** Returns the sessions, component connections and replication work that still depend on this node. */
+    DrainProgress remaining(int components) {
+        synchronized (lock) {
+            if (!isActive()) {
+                return new DrainProgress(sessions.size(), components, null, false);
+            }
+            // At an old cluster feature level, other nodes cannot adopt disconnected sessions. Such sessions stay here
+            // until this node stops and its standby takes them over, so they do not count as remaining work.
+            int leftToStandby =
+                    handover.isPossible() && !handover.canMoveDetached() ? count(ClientSession::isDetached) : 0;
+            return new DrainProgress(
+                    Math.max(0, sessions.size() - leftToStandby) + handover.orphanedCount(),
+                    components,
+                    componentDrainer == null ? null : componentDrainer.moving(),
+                    cluster.serving()
+                            && (handover.isInProgress() || !cluster.standbys().isDispensable()));
+        }
+    }
+
+    private void cancelStep() {
+        if (next != null) {
+            next.cancel();
+            next = null;
+        }
+    }
+
+    void close() {
+        synchronized (lock) {
+            closed = true;
+            cancelStep();
+            handover.enable(false);
+            if (shutdown != null) {
+                shutdown.complete(null);
+            }
+        }
+    }
+}

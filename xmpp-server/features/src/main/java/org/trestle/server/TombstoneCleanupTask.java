@@ -1,0 +1,115 @@
+package org.trestle.server;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.task.ClusterTask;
+import org.trestle.cluster.time.Timers;
+import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.feature.muc.maintenance.AffiliationCleaner;
+import org.trestle.feature.pubsub.store.DeletedAccountPubSubCleaner;
+import org.trestle.feature.pubsub.store.PubSubStore;
+import org.trestle.feature.roster.SubscriptionCleaner;
+import org.trestle.store.Store;
+
+/**
+ * Removes the remaining data of deleted accounts and call bridges (see {@link DeletedAccountTombstones}) in the background, whether
+ * or not XMPP is enabled on this node. Thread-safe.
+ */
+public final class TombstoneCleanupTask implements AutoCloseable {
+    /** How often a node checks whether all members have been upgraded, which {@link #removeOrphans} requires. */
+    private static final Duration UPGRADE_CHECK_INTERVAL = Duration.ofSeconds(3);
+
+    private final Cluster cluster;
+    private final Executor executor;
+    private final ClusterTask task;
+    private final AffiliationCleaner affiliations;
+    private final DeletedAccountTombstones names;
+    private final List<ListenerRegistration> subscriptions;
+
+    /** Creates the cleanup task. {@code executor} reads all rooms and rosters, so it must not be an event loop. */
+    public TombstoneCleanupTask(
+            Cluster cluster, Store store, Timers timers, Executor executor, MeterRegistry registry) {
+        this.cluster = cluster;
+        this.executor = executor;
+        Tables tables = cluster.tables();
+        this.affiliations = new AffiliationCleaner(tables, executor);
+        this.names = new DeletedAccountTombstones(
+                tables,
+                executor,
+                List.of(
+                        (keys, deleted) -> affiliations.removeDeleted(deleted),
+                        (keys, deleted) -> new MeetingSpaceStore(tables, new SecureRandom()).removeOwners(deleted),
+                        new SubscriptionCleaner(tables, executor)::removeDeleted,
+                        new DeletedAccountPubSubCleaner(new PubSubStore(cluster, store, timers), executor),
+                        new StoredDataCleaner(tables, store)));
+        this.task = new ClusterTask(
+                cluster,
+                timers,
+                new BackgroundTaskHealth("deleted-account-cleanup", registry),
+                this::hasWork,
+                this::clean);
+        this.subscriptions = List.of(
+                tables.watch(DeletedAccountTombstones.TABLE, (before, after) -> task.request(Duration.ZERO)),
+                tables.watch(DeletedAccountTombstones.MIGRATIONS, (before, after) -> task.request(Duration.ZERO)),
+                cluster.onServing(serving -> task.request(Duration.ZERO)));
+    }
+
+    /**
+     * Returns the tombstones of deleted accounts and call bridges. They must be checked whenever an account or a call
+     * bridge is created.
+     */
+    public DeletedAccountTombstones names() {
+        return names;
+    }
+
+    private boolean hasWork() {
+        return cluster.tables().image().size(DeletedAccountTombstones.TABLE) > 0 || !names.isTracked();
+    }
+
+    private CompletionStage<Boolean> clean() {
+        return CompletableFuture.supplyAsync(names::cleanAll, executor)
+                .thenCompose(cleaned -> cleaned)
+                .thenComposeAsync(cleaned -> removeOrphans(), executor)
+                .thenApply(done -> {
+                    if (!names.isTracked()) {
+                        task.request(UPGRADE_CHECK_INTERVAL);
+                    }
+                    return false;
+                });
+    }
+
+    /**
+     * Removes the room affiliations of accounts and call bridges that were deleted under an earlier release. Such
+     * releases wrote no tombstones, so the regular cleanup does not find these affiliations. This runs once, when the
+     * cluster's feature level shows that all nodes have been upgraded.
+     */
+    private CompletionStage<Void> removeOrphans() {
+        if (names.isTracked() || cluster.level() < Cluster.LEVEL_STORE_AND_QUOTAS) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Change marker = Change.of()
+                .put(DeletedAccountTombstones.MIGRATIONS, DeletedAccountTombstones.TRACKED, new byte[0])
+                .build();
+        return affiliations
+                .removeOrphaned(jid -> !names.isTracked() && names.isOrphaned(jid))
+                .thenCompose(done -> cluster.tables().commit(marker))
+                .thenAccept(outcome -> {});
+    }
+
+    @Override
+    public void close() {
+        task.close();
+        subscriptions.forEach(ListenerRegistration::close);
+    }
+}

@@ -1,0 +1,103 @@
+package org.trestle.feature.calls;
+
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.StateFingerprint;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.sim.LocalDirectory;
+import org.trestle.cluster.sim.LocalTables;
+import org.trestle.feature.calls.live.AvailableCallBridge;
+import org.trestle.feature.calls.live.CallAdmission;
+import org.trestle.feature.calls.live.LiveCallStore;
+import org.trestle.feature.calls.space.GuestPolicyStore;
+import org.trestle.feature.calls.space.MeetingSpace;
+import org.trestle.feature.calls.space.MeetingSpaceField;
+import org.trestle.feature.calls.space.MeetingSpaceStore;
+
+/** The stores for spaces on a cluster that has only tables and a directory, both in memory. */
+public final class SpaceFixture implements Cluster {
+    private final Tables tables = new LocalTables();
+    private final ClusterSessionDirectory directory = new LocalDirectory();
+    private final SecureRandom random = new SecureRandom();
+
+    public volatile Instant now = Instant.parse("2026-11-21T15:30:00Z");
+    public final CallBridges callBridges = new ReplicatedCallBridgeStore(tables, random);
+    public final MeetingSpaceStore spaces = new MeetingSpaceStore(tables, random);
+    public final GuestPolicyStore policy = new GuestPolicyStore(tables);
+    public final LiveCallStore calls = new LiveCallStore(this, () -> now, random);
+    public final CallAdmission admission = new CallAdmission(this, callBridges, () -> now, random);
+
+    public static <T> T await(CompletionStage<T> stage) {
+        return stage.toCompletableFuture().join();
+    }
+
+    public MeetingSpace add(Map<MeetingSpaceField, String> values) {
+        return await(spaces.add(values, MeetingSpaceStore.Generate.NOTHING));
+    }
+
+    /** Adds a call bridge, connects it and registers it as a host for six participants. */
+    public void connectHost(String name) {
+        String domain = name + ".example.com";
+        await(callBridges.add(name));
+        await(directory.attach(domain, domain));
+        await(calls.hosts().register(new AvailableCallBridge(domain, "instance", self().value(), "mesh", 6)));
+    }
+
+    @Override
+    public NodeId self() {
+        return new NodeId("0000000000000001");
+    }
+
+    @Override
+    public Tables tables() {
+        return tables;
+    }
+
+    @Override
+    public ClusterSessionDirectory directory() {
+        return directory;
+    }
+
+    @Override
+    public NodeBus bus() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public NodeRpc rpc() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public ClusterStatus status() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public StateFingerprint fingerprint() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public boolean serving() {
+        return true;
+    }
+
+    @Override
+    public ListenerRegistration onServing(Consumer<Boolean> listener) {
+        listener.accept(true);
+        return () -> {};
+    }
+}

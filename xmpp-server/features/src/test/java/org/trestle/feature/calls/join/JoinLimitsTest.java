@@ -1,0 +1,53 @@
+package org.trestle.feature.calls.join;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.net.InetSocketAddress;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.feature.calls.live.CallAdmission.JoinCredentials;
+import org.trestle.net.peer.ConnectionPeer;
+
+final class JoinLimitsTest {
+    private final JoinLimits limits = new JoinLimits(() -> 0);
+
+    private static ConnectionPeer client(String edge, int number) {
+        return ConnectionPeer.throughEdge(
+                edge, new InetSocketAddress("10.0." + number / 256 + "." + number % 256, 4000), ConnectionPeer.UNKNOWN);
+    }
+
+    @Test
+    void anEdgeCannotCreateUnlimitedGuestsByReportingFalseAddresses() {
+        for (int i = 0; i < LimitedRate.GUESTS_PER_EDGE.limit().burst(); i++) {
+            assertTrue(limits.admitsGuest(client("stolen", i)));
+        }
+
+        assertFalse(limits.admitsGuest(client("stolen", 9999)));
+        assertTrue(limits.admitsGuest(client("other", 1)));
+        assertTrue(limits.admitsGuest(ConnectionPeer.direct(client("stolen", 1).client())));
+    }
+
+    @Test
+    void guessesInFlightCountAgainstTheirNetwork() {
+        for (int i = 0; i < LimitedRate.WRONG_CALL_CREDENTIALS.limit().burst(); i++) {
+            assertNotNull(limits.reserveGuess(client("edge", 1), new JoinCredentials("10" + i, "", "")));
+        }
+        assertNull(limits.reserveGuess(client("edge", 1), new JoinCredentials("1", "", "")));
+        assertNotNull(limits.reserveGuess(client("edge", 2), new JoinCredentials("1", "", "")));
+    }
+
+    @Test
+    void manyNetworksShareTheLimitForThePasscodeOfOneCall() {
+        for (int i = 0; i < LimitedRate.WRONG_PASSCODES.limit().burst(); i++) {
+            assertNotNull(limits.reserveGuess(client("edge", i), new JoinCredentials("Board", "x" + i, "")));
+        }
+        for (int i = 0; i < 100; i++) {
+            assertNull(limits.reserveGuess(client("edge", 999), new JoinCredentials("board", "2468", "")));
+        }
+        assertNotNull(limits.reserveGuess(client("edge", 999), new JoinCredentials("board", "", "link-secret")));
+        assertNotNull(limits.reserveGuess(client("edge", 999), new JoinCredentials("other", "2468", "")));
+    }
+}

@@ -1,0 +1,34 @@
+package org.trestle.feature.muc.model;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
+
+final class RecentMessagesTest {
+    private static final byte[] WORDS = {1};
+
+    private final RecentMessages lately = new RecentMessages();
+
+    @Test
+    void detectsAnyNumberOfDuplicatesAndAcceptsMissingMessages() {
+        int first = Integer.MAX_VALUE - 450;
+        for (int i = 0; i < 500; i++) {
+            assertTrue(i == 490 || lately.isNew(first + i, "", WORDS));
+        }
+        lately.sessionMoved();
+        for (int i = 0; i < 510; i++) {
+            assertEquals(i == 490 || i >= 500, lately.isNew(first + i, "", WORDS));
+        }
+    }
+
+    @Test
+    void unnumberedMessagesAreMatchedByIdAndContent() {
+        assertTrue(lately.isNew(0, "a", WORDS));
+        lately.sessionMoved();
+        assertFalse(lately.isNew(0, "a", WORDS));
+        assertFalse(lately.isNew(7, "a", WORDS));
+        assertTrue(lately.isNew(0, "b", WORDS));
+    }
+}

@@ -1,0 +1,77 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.Change;
+import org.trestle.feature.jitsi.token.TokenSettings;
+import org.trestle.feature.register.RegisterFeature;
+
+/** Nobody obtains the rights of a name through a stale login, leftover rows or in-band registration. */
+final class AccountNamesTest extends RealServers {
+    private static final String KIM = "kim@trestle.test";
+    private static final String BIND = "<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>";
+
+    private static void await(CompletionStage<?> stage) throws Exception {
+        stage.toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void aLoginFromBeforeTheDeletionCannotBind() throws Exception {
+        Accounts accounts = cluster.node(0).accounts;
+        await(accounts.add(KIM, "first", false));
+        try (Wire former = Wire.authenticated(clients(1), "kim");
+                Wire bystander = Wire.authenticated(clients(1), "bob")) {
+            await(accounts.del(KIM));
+            await(accounts.add(KIM, "second", false));
+
+            assertEquals(
+                    "not-authorized",
+                    former.send(BIND).until("<(not-authorized|jid)").group(1));
+            bystander.send(BIND).until("<jid>bob@");
+        }
+        try (Wire current = Wire.authenticated(clients(1), "kim")) {
+            current.send(BIND).until("<jid>kim@");
+        }
+    }
+
+    @Test
+    void anImportedAccountGetsNoLeftoverRows() throws Exception {
+        TestCluster.Node node = cluster.node(0);
+        await(node.tables.commit(
+                Change.of().put("of-account.offline", KIM + "/1", new byte[1]).build()));
+
+        await(node.accounts.importAll((KIM + ",secret\n").getBytes(StandardCharsets.UTF_8), false, report -> true));
+
+        assertNotNull(node.tables.get("users", KIM));
+        assertNull(node.tables.get("of-account.offline", KIM + "/1"));
+    }
+
+    @Test
+    void registrationIsClosedWhereAnAccountWouldBypassTokens() throws Exception {
+        Conference.setUp(cluster);
+        TestCluster.Node node = cluster.node(0);
+        TokenSettings terms = new TokenSettings("desk", TokenSettings.KeyType.SECRET, "s", false, false);
+        await(node.tables.commit(TokenSettings.put(RegisterFeature.ENABLED.put(Change.of(), true), "meet.test", terms)
+                .build()));
+
+        for (String domain : List.of("auth.meet.test", "meet.test", "trestle.test")) {
+            try (Wire wire = new Wire(clients(0))) {
+                wire.send("<stream:stream to='" + domain + "' version='1.0' xmlns='jabber:client'"
+                                + " xmlns:stream='http://etherx.jabber.org/streams'>")
+                        .until("</stream:features>");
+                wire.send("<iq type='set' id='r'><query xmlns='jabber:iq:register'><username>eve</username>"
+                                + "<password>a long secret</password></query></iq>")
+                        .until("<iq |<stream:error");
+            }
+            assertEquals(domain.equals("trestle.test"), node.accounts.exists("eve@" + domain), domain);
+        }
+    }
+}

@@ -1,0 +1,321 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.server.RoomFixture.assertHas;
+import static org.trestle.server.RoomFixture.enters;
+import static org.trestle.server.RoomFixture.reads;
+import static org.trestle.server.RoomFixture.sends;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.xmpp.policy.ClusterWideSetting;
+import org.trestle.xmpp.stream.StreamError;
+
+/** Tests the delivery of archived messages from the log: their order, calls, and failovers. */
+final class ArchiveDeliveryTest extends ArchiveFixture {
+    private static final String CALL = "xmlns='urn:xmpp:jingle-message:0' id='call'";
+    private static final String NO_STORE = "<no-store xmlns='urn:xmpp:hints'/>";
+
+    @Test
+    void concurrentSendersAreDeliveredInTheOrderOfTheArchive() throws Exception {
+        Peer phone = device(alice, 2, "phone", 0, false);
+        for (int i = 0; i < 100; i++) {
+            alice.chat(bob.jid, "a" + i);
+            phone.chat(Jid.of(BOB), "b" + i);
+        }
+        List<String> delivered = new ArrayList<>();
+        while (delivered.size() < 200) {
+            delivered.add(idBy(BOB, bob.expect()));
+        }
+        assertEquals(delivered, archivedIds(bob));
+    }
+
+    @Test
+    void laterStanzasWaitUntilTheRecipientsNodeHasAppliedTheMessage() throws Exception {
+        enabled(alice);
+        cluster.log().lag(cluster.node(1).id, true);
+        alice.chat(bob.jid, "archived");
+        chat(alice, bob.jid.toString(), "<body>direct</body>" + NO_STORE);
+        alice.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
+        cluster.settleAll();
+        assertNull(bob.next());
+        assertEquals(1, alice.handled());
+
+        cluster.log().lag(cluster.node(1).id, false);
+        bob.expectMessage("archived");
+        bob.expectMessage("direct");
+        bob.expectPresence(Presence.Type.AVAILABLE, alice.jid);
+        assertEquals(3, await(alice.safe()));
+    }
+
+    @Test
+    void anArchivedMessageWaitsUntilAnEarlierDirectOneHasArrived() throws Exception {
+        cluster.node(0).barriersBlocked = true;
+        int entries = cluster.log().size();
+        chat(alice, bob.jid.toString(), "<body>direct</body>" + NO_STORE).chat(bob.jid, "archived");
+        bob.expectMessage("direct");
+        cluster.settleAll();
+        assertEquals(entries, cluster.log().size());
+    }
+
+    @Test
+    void anArchivedMessageWaitsForADirectOneThatIsBufferedDuringAFailover() throws Exception {
+        String id = enabled(bob);
+        loseNode(1);
+        chat(alice, bob.jid.toString(), "<body>direct</body>" + NO_STORE).chat(bob.jid, "archived");
+        cluster.settleAll();
+
+        Peer resumed = resumed(bob, 2, id, 0, 0);
+        resumed.expectMessage("direct");
+        resumed.expectMessage("archived");
+    }
+
+    @Test
+    void consecutiveMessagesDoNotWaitForEachOther() throws Exception {
+        enters(alice, "alice");
+        reads(alice.message(Message.Type.GROUPCHAT, RoomClients.ROOM, "unlocks"), "unlocks");
+        cluster.log().stall(cluster.node(0).id);
+        for (int i = 0; i < 10; i++) {
+            alice.chat(bob.jid, "chat").message(Message.Type.GROUPCHAT, RoomClients.ROOM, "room");
+        }
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.TIMEOUT_SECONDS);
+        while (cluster.log().held(cluster.node(0).id) < 20) {
+            assertTrue(System.nanoTime() < deadline, "not all messages were submitted while the first was in flight");
+            cluster.settleAll();
+        }
+        cluster.log().release(cluster.node(0).id);
+    }
+
+    @Test
+    void theEndOfASessionDoesNotOvertakeItsMessages() throws Exception {
+        alice.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
+        bob.expectPresence(Presence.Type.AVAILABLE, alice.jid);
+        cluster.log().stall(cluster.node(0).id);
+        alice.chat(bob.jid, "first");
+        chat(alice, bob.jid.toString(), "<body>last</body>" + NO_STORE).closeStream();
+        cluster.settleAll();
+        cluster.log().release(cluster.node(0).id);
+        bob.expectMessage("first");
+        reads(bob, "last");
+    }
+
+    @Test
+    void aMessageIsAcknowledgedOnlyAfterItsCommitAndRefusedOnlyIfItHasNoEffect() throws Exception {
+        enabled(alice);
+        cluster.log().stall(cluster.node(0).id);
+        CompletableFuture<Integer> acknowledged = alice.chat(bob.jid, "pending").safe();
+        cluster.settleAll();
+        assertFalse(acknowledged.isDone());
+        assertNull(bob.next());
+
+        alice.send(new Message(Message.Type.CHAT, bob.jid, null, "unsent", null, Peer.body("unsent")));
+        while (cluster.log().held(cluster.node(0).id) < 2) {
+            cluster.settleAll();
+        }
+        cluster.log().timeOut(cluster.node(0).id);
+        assertEquals(
+                "unsent",
+                alice.expectError(Condition.RESOURCE_CONSTRAINT, bob.jid.toString())
+                        .id());
+        assertFalse(acknowledged.isDone());
+
+        cluster.log().release(cluster.node(0).id);
+        bob.expectMessage("pending");
+        assertEquals(1, await(acknowledged));
+        alice.expectNothing();
+        bob.expectNothing();
+    }
+
+    @Test
+    void aMessageThatIsResentAfterAFailoverIsArchivedAndDeliveredOnce() throws Exception {
+        String id = enabled(alice);
+        cluster.timers.advance(RoutingAndSessionWiring.TICK); // Confirms the delivery of the initial presence.
+        cluster.settle();
+        cluster.node(0).barriersBlocked = true;
+        alice.chat(bob.jid, "1");
+        bob.expectMessage("1");
+        loseNode(0);
+
+        Peer resumed = resumed(alice, 2, id, 0, 0);
+        resumed.chat(bob.jid, "1").chat(bob.jid, "2");
+        bob.expectMessage("2");
+        assertEquals("12.", found(bob, ""));
+        assertEquals("12.", found(resumed, ""));
+
+        resumed.closeStream();
+        cluster.settle();
+        assertEquals(1, cluster.node(1).tables.size("archive-senders"));
+        cluster.node(1).leads = true;
+        cluster.timers.advance(Duration.ofSeconds(31));
+        assertEquals(0, cluster.node(1).tables.size("archive-senders"));
+    }
+
+    @Test
+    void theSequenceNumbersOfEndedSessionsAreDeletedWhileTheLeaderRunsNoXmpp() throws Exception {
+        enabled(alice);
+        enabled(bob);
+        alice.chat(bob.jid, "1");
+        bob.expectMessage("1");
+        bob.chat(alice.jid, "2");
+        alice.expectMessage("2");
+        alice.closeStream();
+        cluster.node(2).leads = true;
+        cluster.node(2).core.close("XMPP is disabled", false);
+        cluster.node(2).core.closeRouter(false);
+        cluster.settle();
+        assertEquals(2, cluster.node(1).tables.size("archive-senders"));
+
+        cluster.timers.advance(Duration.ofSeconds(35));
+        assertEquals(1, cluster.node(1).tables.rows("archive-senders", BOB).size());
+        assertEquals(1, cluster.node(1).tables.size("archive-senders"));
+    }
+
+    @Test
+    void theStandbySuppliesWhatTheRecipientsNodeNeverApplied() throws Exception {
+        String id = enabled(bob);
+        alice.chat(bob.jid, "1");
+        bob.expectMessage("1");
+        cluster.settle();
+        cluster.kill(cluster.node(1));
+        alice.chat(bob.jid, "2").expectNothing();
+        cluster.declareLost(cluster.node(1));
+        alice.chat(bob.jid, "3").expectNothing();
+
+        Peer resumed = resumed(bob, 0, id, 1, 0);
+        alice.chat(bob.jid, "4");
+        assertEquals(List.of("2", "3", "4"), List.of(resumed.expectBody(), resumed.expectBody(), resumed.expectBody()));
+        assertEquals("1234.", found(resumed, ""));
+        assertEquals(0, cluster.node(0).tables.size(OFFLINE));
+    }
+
+    @Test
+    void aMessageForASessionThatEndsWithItsNodeIsStoredOffline() throws Exception {
+        alice.chat(bob.jid, "received");
+        bob.expectMessage("received");
+        cluster.settle();
+        cluster.timers.advance(Duration.ofMillis(100));
+        cluster.settle();
+        cluster.kill(cluster.node(1));
+        alice.chat(bob.jid, "in flight").expectNothing();
+        cluster.declareLost(cluster.node(1));
+        cluster.settle();
+
+        Peer again = cluster.node(2).client("bob", "b").available(0);
+        String id = idBy(BOB, again.expectMessage("in flight"));
+        assertEquals(id, archivedIds(again).get(1));
+    }
+
+    @Test
+    void aMessageForASessionThatIsReplacedBeforeItsNodeIsLostReachesTheNewSession() throws Exception {
+        cluster.kill(cluster.node(1));
+        alice.chat(bob.jid, "in flight").expectNothing();
+        Peer again = cluster.node(2).client("bob", "b").available(0);
+        cluster.declareLost(cluster.node(1));
+        again.expectMessage("in flight");
+        again.expectNothing();
+    }
+
+    @Test
+    void aMessageThatAFencedNodeAppliesIsStoredOffline() throws Exception {
+        TestCluster.Node fenced = cluster.node(1);
+        cluster.log().cut(fenced.id, true);
+        alice.chat(bob.jid, "in flight").expectNothing();
+        cluster.log().lag(fenced.id, true);
+        cluster.log().cut(fenced.id, false);
+        cluster.log().stall(fenced.id);
+        fenced.serve(false);
+        cluster.settle();
+
+        // The partition heals before the leader declares the node lost, so the node itself unbinds the ended session.
+        cluster.log().lag(fenced.id, false);
+        cluster.log().release(fenced.id);
+        cluster.settle();
+        assertEquals(List.of(), fenced.directory.bindings(BOB));
+
+        // The sender's node asks for the applied index before it has learned of the new epoch.
+        cluster.log().lag(cluster.node(0).id, true);
+        fenced.recover();
+        cluster.timers.advance(Duration.ofMillis(100));
+        cluster.settle();
+        cluster.log().lag(cluster.node(0).id, false);
+        cluster.settleAll();
+
+        Peer again = cluster.node(2).client("bob", "b").available(0);
+        again.expectMessage("in flight");
+        again.expectNothing();
+    }
+
+    @Test
+    void aDeliveredMessageIsNotRoutedAgainWhenItsSessionEndsAndItsNodeStops() throws Exception {
+        alice.chat(bob.jid, "received");
+        bob.expectMessage("received");
+        bobLeaves();
+        loseNode(1);
+        cluster.settleAll();
+        cluster.node(2).client("bob", "b").available(0).expectNothing();
+    }
+
+    @Test
+    void aMessageWhoseRecipientLeavesBeforeTheCommitIsStoredOffline() throws Exception {
+        cluster.log().stall(cluster.node(0).id);
+        alice.chat(bob.jid, "late");
+        cluster.settleAll();
+        bobLeaves();
+        cluster.log().release(cluster.node(0).id);
+        alice.expectNothing();
+
+        Peer again = cluster.node(2).client("bob", "b").available(0);
+        assertEquals(List.of(idBy(BOB, again.expectMessage("late"))), archivedIds(again));
+    }
+
+    @Test
+    void aNodeThatSkipsLogEntriesMakesItsUsersLogInAgain() throws Exception {
+        alice.chat(bob.jid, "first");
+        bob.expectMessage("first");
+        TestCluster.Node node = cluster.node(1);
+        Peer withoutArchive = node.client("visitor", "v");
+        node.records.headReplaced(LatestStoreWritePosition.of(
+                node.tables.get(LatestStoreWritePosition.TABLE, LatestStoreWritePosition.KEY)));
+        assertEquals(StreamError.Condition.RESET, bob.ended().condition());
+        withoutArchive.expectNothing();
+        alice.expectNothing();
+    }
+
+    @Test
+    void aProposalRingsEveryDeviceUntilOneAnswers() throws Exception {
+        Peer phone = device(bob, 2, "phone", -1, true).nonza("inactive");
+        sends(alice, Message.Type.NORMAL, BOB, "<propose " + CALL + "/>");
+        Stanza proposal = phone.expect();
+        assertEquals(alice.jid, proposal.from());
+        assertEquals(idBy(BOB, proposal), idBy(BOB, bob.expect()));
+
+        sends(bob, Message.Type.NORMAL, alice.jid.toString(), "<proceed " + CALL + "/>");
+        assertHas("<proceed ", alice.expect());
+        assertHas("<proceed ", reads(phone, "<sent "));
+        assertEquals(2, archivedIds(phone).size());
+    }
+
+    @Test
+    void aProposalRingsEveryDeviceWithoutArchivesToo() throws Exception {
+        await(ClusterWideSetting.ARCHIVES_OFF.set(cluster.node(0).tables, true));
+        Peer phone = device(bob, 2, "phone", -1, true);
+        sends(alice, Message.Type.NORMAL, BOB, "<propose " + CALL + "/>");
+        assertEquals(alice.jid, phone.expect().from());
+        assertHas("<propose ", bob.expect());
+        sends(bob, Message.Type.NORMAL, alice.jid.toString(), "<reject " + CALL + "/>");
+        assertHas("<sent ", phone.expect());
+    }
+}

@@ -1,0 +1,199 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.trestle.server.FederatedNetwork.awaitCondition;
+import static org.trestle.server.FederationTest.chat;
+
+import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Row;
+import org.trestle.server.FederatedNetwork.Site;
+import org.trestle.xmpp.route.bus.FrameType;
+
+/**
+ * Tests that acknowledged stanzas for another server survive a second fault during the failover of their link. Node 0
+ * owns the link. The other server is unreachable until the faults are over.
+ */
+final class FederationDoubleFailureTest {
+    private static final int MESSAGES = 20;
+    private static final int APPEND_FRAME = 4;
+    private static final String REQUEST_ACK = "<r xmlns='urn:xmpp:sm:3'/>";
+    private static final String PING = "<iq type='get' id='local' to='a.test'><ping xmlns='urn:xmpp:ping'/></iq>";
+
+    private FederatedNetwork network;
+    private Site a;
+    private Wire alice;
+    private Wire bob;
+
+    /** Queues message 0 on node 0, and connects the sender of the further messages to a node without a replica. */
+    private void start(int nodes) throws Exception {
+        network = new FederatedNetwork();
+        a = network.site("a.test", nodes);
+        bob = network.site("b.test", 1).client(0, "bob");
+        network.refusals.set(Integer.MAX_VALUE);
+        awaitCondition(
+                "every node has its standbys",
+                () -> a.cluster.nodes.stream()
+                        .allMatch(node -> node.standbys.majority().size() == nodes / 2));
+        try (Wire opener = a.client(0, "opener")) {
+            opener.send(chat("bob@b.test/r", 0));
+            awaitCondition("node 0 has queued the message", () -> queuedOn(0) == 1);
+        }
+        int bystander = 1;
+        while (bystander == standbyOf(0, 0) || bystander == standbyOf(0, nodes / 2 - 1)) {
+            bystander++;
+        }
+        alice = a.client(bystander, "alice");
+        alice.send("<enable xmlns='urn:xmpp:sm:3'/>").until("<enabled");
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        Wire.closeAll();
+        network.close();
+    }
+
+    private int queuedOn(int node) throws Exception {
+        return a.status(node).links().stream()
+                .mapToInt(link -> link.queuedStanzas())
+                .sum();
+    }
+
+    private void send() throws Exception {
+        for (int i = 1; i <= MESSAGES; i++) {
+            alice.send(chat("bob@b.test/r", i));
+        }
+        alice.send(REQUEST_ACK);
+    }
+
+    private void sendAndAwaitAcknowledgement() throws Exception {
+        send();
+        alice.until("<a [^>]*h=." + MESSAGES);
+    }
+
+    private void expectAllOnceAndInOrder() throws Exception {
+        network.refusals.set(0);
+        alice.send(chat("bob@b.test/r", MESSAGES + 1));
+        for (int i = 0; i <= MESSAGES + 1; i++) {
+            assertEquals(Integer.toString(i), bob.until("<body>(\\d+)<").group(1));
+        }
+    }
+
+    private static boolean isAppend(ByteBuf frame) {
+        return FrameType.of(frame) == FrameType.FEDERATION && frame.getByte(frame.readerIndex() + 1) == APPEND_FRAME;
+    }
+
+    /** Drops the stanzas that a node replicates from now on, and returns their counter. */
+    private AtomicInteger dropReplicatedStanzas(int node) {
+        AtomicInteger dropped = new AtomicInteger();
+        a.cluster.node(node).dropsFrames = frame -> isAppend(frame) && dropped.incrementAndGet() > 0;
+        return dropped;
+    }
+
+    private int standbyOf(int node, int position) {
+        NodeId id = a.cluster.node(node).standbys.majority().get(position).node();
+        return a.cluster.nodes.stream().map(each -> each.id).toList().indexOf(id);
+    }
+
+    @Test
+    void theOwnerAndItsStandbyAreLostTogether() throws Exception {
+        start(5);
+        sendAndAwaitAcknowledgement();
+        int standby = standbyOf(0, 0);
+        a.crash(standby);
+        a.lose(0);
+        a.cluster.declareLost(a.cluster.node(standby));
+        expectAllOnceAndInOrder();
+    }
+
+    @Test
+    void theNewOwnerIsLostWhileItReplicatesTheQueue() throws Exception {
+        start(5);
+        sendAndAwaitAcknowledgement();
+        int first = standbyOf(0, 0);
+        TestCluster.Node second = a.cluster.node(standbyOf(0, 1));
+        dropReplicatedStanzas(first);
+        a.cluster.log().stall(second.id);
+        a.lose(0);
+        awaitCondition("the first standby has taken the link over", () -> queuedOn(first) == MESSAGES + 1);
+        a.cluster.log().release(second.id);
+        a.lose(first);
+        expectAllOnceAndInOrder();
+    }
+
+    @Test
+    void theOwnerIsLostWhileItResendsTheQueue() throws Exception {
+        start(3);
+        sendAndAwaitAcknowledgement();
+        AtomicInteger dropped = dropReplicatedStanzas(0);
+        a.cluster.node(0).serve(false);
+        a.cluster.node(0).serve(true);
+        awaitCondition("the owner has begun to resend the queue", () -> dropped.get() > 0);
+        a.lose(0);
+        expectAllOnceAndInOrder();
+    }
+
+    @Test
+    void aNodeWithoutAReplicaLeavesTheLinkToAStandbyThatIsLate() throws Exception {
+        start(3);
+        sendAndAwaitAcknowledgement();
+        TestCluster.Node standby = a.cluster.node(standbyOf(0, 0));
+        AtomicInteger polls = new AtomicInteger();
+        standby.answers.computeIfPresent(
+                "federation-takeover",
+                (subject, handler) ->
+                        request -> handler.apply(request).whenComplete((reply, failure) -> polls.incrementAndGet()));
+        a.cluster.log().stall(standby.id);
+        standby.cutOff = true; // The other node must submit the declaration, because the standby cannot.
+        a.lose(0);
+        standby.cutOff = false;
+        alice.send("<iq type='get' id='wanted' to='b.test'><ping xmlns='urn:xmpp:ping'/></iq>");
+        awaitCondition("the sender's node has asked twice for the link", () -> polls.get() > 1);
+        a.cluster.log().release(standby.id);
+        expectAllOnceAndInOrder();
+    }
+
+    @Test
+    void aRunningOwnerCompletesTheOutdatedReplicaWithWhichAStandbyHasTakenOver() throws Exception {
+        start(3);
+        AtomicInteger dropped = dropReplicatedStanzas(0);
+        sendAndAwaitAcknowledgement();
+        assertEquals(MESSAGES, dropped.get());
+        // Make the standby claim the link, as it does for a lost owner that has meanwhile returned.
+        TestCluster.Node standby = a.cluster.node(standbyOf(0, 0));
+        standby.answers.get("federation-takeover").apply(takeoverPoll(standby));
+        awaitCondition("the former owner has resent its queue", () -> queuedOn(standbyOf(0, 0)) == MESSAGES + 1);
+        expectAllOnceAndInOrder();
+    }
+
+    /** Returns the request of a node that has no replica and intends to take the link over. */
+    private static byte[] takeoverPoll(TestCluster.Node node) {
+        Row link = node.tables.rows("federation-links").get(0);
+        byte[] key = link.key().getBytes(StandardCharsets.UTF_8);
+        return ByteBuffer.allocate(Long.BYTES + 1 + key.length)
+                .putLong(link.version())
+                .put((byte) 0)
+                .put(key)
+                .array();
+    }
+
+    @Test
+    void aForwardedStanzaIsNotAcknowledgedBeforeTheOwnersStandbyHasIt() throws Exception {
+        start(3);
+        a.cluster.node(0).standbyAcksBlocked = true;
+        dropReplicatedStanzas(0);
+        send();
+        awaitCondition("the owner has the messages", () -> queuedOn(0) == MESSAGES + 1);
+        String received = alice.send(PING).until("^.*id=.local.").group();
+        assertFalse(received.matches("(?s).*<a [^>]*h=.[1-9].*"), received);
+        a.lose(0);
+        alice.until("<a [^>]*h=." + MESSAGES);
+        expectAllOnceAndInOrder();
+    }
+}

@@ -1,0 +1,216 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.trestle.server.FederatedNetwork.await;
+import static org.trestle.server.FederationTest.chat;
+
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.server.FederatedNetwork.Site;
+
+/** Tests that stanzas between two clusters arrive exactly once and in order when a node of either is lost or stopped. */
+final class FederationFailoverTest {
+    private static final int MESSAGES = 600;
+    private static final String ENABLE_ACKS = "<enable xmlns='urn:xmpp:sm:3'/>";
+    private static final String REQUEST_ACK = "<r xmlns='urn:xmpp:sm:3'/>";
+    private static final String LOCAL_PING = "<iq type='get' id='local' to='a.test'><ping xmlns='urn:xmpp:ping'/></iq>";
+    private static final String REMOTE_PING =
+            "<iq type='get' id='remote' to='b.test'><ping xmlns='urn:xmpp:ping'/></iq>";
+
+    private FederatedNetwork network;
+    private Site a;
+    private Site b;
+
+    @BeforeEach
+    void start() throws Exception {
+        network = new FederatedNetwork();
+        a = network.site("a.test", 3);
+        b = network.site("b.test", 3);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        network.close();
+    }
+
+    private interface Fault {
+        void apply() throws Exception;
+    }
+
+    /** Makes node 0 of a.test the owner of the link, which connects to node 0 of b.test. */
+    private void connectFirstNodes(Wire recipient) throws Exception {
+        try (Wire opener = a.client(0, "opener")) {
+            opener.send(chat("bob@b.test/r", "open"));
+            recipient.until("<body>open<");
+        }
+    }
+
+    /** Applies the fault while messages are in flight, and expects each message once and in order. */
+    private static void expectAll(Wire sender, IntFunction<String> message, Wire recipient, Fault fault)
+            throws Exception {
+        for (int i = 0; i <= MESSAGES; i++) {
+            sender.send(message.apply(i));
+            if (i == MESSAGES / 2) {
+                recipient.until("<body>0<");
+                fault.apply();
+            }
+        }
+        for (int i = 1; i <= MESSAGES; i++) {
+            assertEquals(Integer.toString(i), recipient.until("<body>(\\d+)<").group(1));
+        }
+    }
+
+    private void expectAllChats(Fault fault) throws Exception {
+        try (Wire alice = a.client(2, "alice");
+                Wire bob = b.client(2, "bob")) {
+            bob.send("<enable xmlns='urn:xmpp:sm:3' resume='true'/>").until("<enabled");
+            connectFirstNodes(bob);
+            a.cluster.node(2).keepsDeliveredFrames = true; // The real bus also returns frames that have just arrived.
+            expectAll(alice, i -> chat("bob@b.test/r", i), bob, fault);
+        }
+    }
+
+    @Test
+    void theOwnerOfTheLinkIsLost() throws Exception {
+        expectAllChats(() -> a.lose(0));
+        assertEquals(1, a.counted("taken-over"));
+        assertEquals(1, a.counted("resumed"));
+    }
+
+    @Test
+    void theOwnerOfTheLinkIsStopped() throws Exception {
+        expectAllChats(() -> await(a.servers.get(0).closeWithNode()));
+        assertEquals(1, a.counted("taken-over"));
+    }
+
+    @Test
+    void theReceivingNodeIsLost() throws Exception {
+        expectAllChats(() -> b.lose(0));
+        assertEquals(1, b.counted("resumed"));
+    }
+
+    @Test
+    void aRemoteOccupantMissesNothingWhenTheOwnerOfTheRoomsLinkIsLost() throws Exception {
+        String room = "team@conference.a.test";
+        try (Wire alice = a.client(2, "alice");
+                Wire bob = b.client(2, "bob")) {
+            // The first stanza of the room service is an IQ result of node 0, which therefore owns the link.
+            bob.send("<iq type='get' id='p' to='conference.a.test'><ping xmlns='urn:xmpp:ping'/></iq>")
+                    .until("id=.p.");
+            alice.send("<presence to='" + room + "/alice'/>").until("<subject");
+            bob.send("<presence to='" + room + "/bob'/>").until("<subject");
+            expectAll(
+                    alice,
+                    i -> "<message to='" + room + "' type='groupchat'><body>" + i + "</body></message>",
+                    bob,
+                    () -> a.lose(0));
+            bob.send("<message to='" + room + "' type='groupchat'><body>still here</body></message>")
+                    .until("<body>still here<");
+        }
+    }
+
+    @Test
+    void contactsLearnOfASessionThatWasLostTogetherWithTheOwner() throws Exception {
+        try (Wire alice = a.client(0, "alice");
+                Wire bob = b.client(2, "bob")) {
+            alice.send("<presence to='bob@b.test/r'/>");
+            bob.until("<presence from=.alice@a.test/r.");
+            a.lose(0);
+            bob.until("from=.alice@a.test/r.[^>]*type=.unavailable.");
+        }
+    }
+
+    @Test
+    void presenceForALostSessionDoesNotDisplaceTheStanzasThatTheStandbyHasBuffered() throws Exception {
+        int count = 100; // This exceeds the window of the duplicate filter.
+        try (Wire lost = a.client(0, "lost");
+                Wire alice = a.client(1, "alice");
+                Wire bob = b.client(2, "bob")) {
+            lost.send("<presence to='bob@b.test/r'/>");
+            bob.until("<presence from=.lost@a.test/r.");
+            a.cluster.kill(a.cluster.node(0)); // The node must not report the end of its session itself.
+            a.crash(0);
+            // Presence is numbered by the sender's node, whereas a message keeps the number of its session.
+            for (int i = 0; i < count; i++) {
+                alice.send("<presence to='bob@b.test/r'><status>" + i + "</status></presence>");
+            }
+            alice.send(LOCAL_PING).until("id=.local.");
+            a.cluster.declareLost(a.cluster.node(0));
+            for (int i = 0; i < count; i++) {
+                assertEquals(Integer.toString(i), bob.until("<status>(\\d+)<").group(1));
+            }
+        }
+    }
+
+    /** Opens a stream in each direction between the first nodes, and delivers a message that b.test does not acknowledge. */
+    private void deliverWithoutAcknowledgement(Wire alice, Wire bob) throws Exception {
+        b.cluster.node(0).barriersBlocked = true;
+        alice.send(chat("bob@b.test/r", "first"));
+        bob.until("<body>first<");
+        bob.send(chat("alice@a.test/r", "back"));
+        alice.until("<body>back<");
+        assertEquals(2, network.connections.size());
+        assertEquals(1, a.status(0).links().get(0).queuedStanzas());
+    }
+
+    @Test
+    void aBrokenStreamIsResumedAfterAFailedAttemptAlthoughThePeersStreamIsAvailable() throws Exception {
+        try (Wire alice = a.client(0, "alice");
+                Wire bob = b.client(0, "bob")) {
+            deliverWithoutAcknowledgement(alice, bob);
+            network.refusals.set(b.ports.size());
+            network.connections.get(0).close().sync();
+            alice.send(chat("bob@b.test/r", "second"));
+            assertEquals("second", bob.until("<body>(\\w+)<").group(1));
+            assertEquals(1, a.counted("resumed"));
+        }
+    }
+
+    @Test
+    void thePeersStreamIsUsedIfABrokenStreamCannotBeResumed() throws Exception {
+        try (Wire alice = a.client(0, "alice");
+                Wire bob = b.client(0, "bob")) {
+            deliverWithoutAcknowledgement(alice, bob);
+            network.refusals.set(Integer.MAX_VALUE);
+            network.connections.get(0).close().sync();
+            alice.send(chat("bob@b.test/r", "second"));
+            bob.until("<body>second<");
+            assertEquals(0, a.counted("resumed"));
+        }
+    }
+
+    @Test
+    void aStanzaIsNotAcknowledgedWhileItsLinkHasNoOwner() throws Exception {
+        try (Wire alice = a.client(1, "alice");
+                Wire other = a.client(1, "other")) {
+            alice.send(ENABLE_ACKS).until("<enabled");
+            other.send(ENABLE_ACKS).until("<enabled");
+            a.cluster.log().stall(a.cluster.node(1).id);
+            alice.send(REMOTE_PING + REQUEST_ACK);
+            // The acknowledgements of another client show that the node has had the time to send one.
+            for (int i = 1; i <= 3; i++) {
+                other.send(LOCAL_PING + REQUEST_ACK).until("<a [^>]*h=." + i);
+            }
+            String received = alice.send(LOCAL_PING).until("^.*id=.local.").group();
+            a.cluster.log().release(a.cluster.node(1).id);
+            assertFalse(received.matches("(?s).*<a [^>]*h=.1.*"), received);
+            alice.until("(?=.*<a [^>]*h=.1)(?=.*id=.remote. type=.result)");
+        }
+    }
+
+    @Test
+    void aStanzaThatWaitsForAnOwnerIsBouncedWhenFederationStops() throws Exception {
+        try (Wire alice = a.client(1, "alice")) {
+            alice.send(ENABLE_ACKS).until("<enabled");
+            a.cluster.log().stall(a.cluster.node(1).id);
+            alice.send(REMOTE_PING + REQUEST_ACK + LOCAL_PING).until("id=.local.");
+            await(a.federation(1).close());
+            a.cluster.log().release(a.cluster.node(1).id);
+            assertEquals(1, a.counted("stanza-bounced"));
+            alice.until("(?=.*<a [^>]*h=.1)(?=.*id=.remote. type=.error.*<remote-server-timeout)");
+        }
+    }
+}

@@ -1,0 +1,300 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.server.RoomClients.ROOM;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
+
+/** Resumable sessions survive the drain and the shutdown of their node. */
+final class HandoverTest extends ReplicatedClusterFixture {
+    private static final Duration STEP = Duration.ofMillis(100);
+    private static final int MAX_STEPS = 300;
+
+    private StreamDrainer evacuation(int node) {
+        return cluster.node(node).core.drainer();
+    }
+
+    private void until(BooleanSupplier condition) throws Exception {
+        cluster.settle();
+        for (int step = 0; !condition.getAsBoolean(); step++) {
+            assertTrue(step < MAX_STEPS, "the handover does not finish");
+            cluster.timers.advance(STEP);
+            cluster.settleAll();
+        }
+    }
+
+    private void drain(int node) throws Exception {
+        evacuation(node).drainNode(StreamDrainerTest.OTHERS);
+        until(() -> cluster.node(node).core.remaining().equals(DrainProgress.NOTHING));
+    }
+
+    private void shutDown(int node) throws Exception {
+        CompletableFuture<Void> done = evacuation(node).handOverForShutdown().toCompletableFuture();
+        until(done::isDone);
+    }
+
+    private Binding ofAlice() {
+        return Objects.requireNonNull(cluster.node(2).directory.binding("alice@" + TestCluster.DOMAIN, "a"));
+    }
+
+    private void enterRoom() throws Exception {
+        for (Peer peer : new Peer[] {bob, alice}) {
+            RoomClients.enter(peer, peer.jid.local());
+            cluster.settle();
+            while (!(peer.expect() instanceof Message)) {
+                // The subject follows the occupants' presence.
+            }
+            if (peer == bob) {
+                RoomClients.configure(bob);
+            }
+        }
+        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
+    }
+
+    @Test
+    void aClientOfADrainingNodeResumesElsewhereAndItsRoomSeesNothing() throws Exception {
+        enterRoom();
+        String id = enabled(alice);
+        bob.chat(alice.jid, "received");
+        alice.expectMessage("received");
+
+        evacuation(0).drainNode(StreamDrainerTest.OTHERS);
+        assertNull(alice.ended(), "a stream error makes clients forget their resumption ID");
+        bob.message(Message.Type.GROUPCHAT, ROOM, "meanwhile");
+        bob.expectMessage("meanwhile");
+
+        Peer resumed = resumed(alice, 2, id, 1, 0);
+        resumed.expectMessage("meanwhile");
+        until(() -> cluster.node(0).core.remaining().equals(DrainProgress.NOTHING));
+        resumed.expectNothing();
+        bob.expectNothing();
+    }
+
+    @Test
+    void aDetachedSessionMovesWithItsQueueAndNeedsTheDrainedNodeNoLonger() throws Exception {
+        enterRoom();
+        String id = enabled(alice);
+        alice.chat(bob.jid, "sent");
+        bob.expectMessage("sent");
+        alice.breakConnection();
+        bob.chat(alice.jid, "before");
+        drain(0);
+        assertNotEquals(cluster.node(0).id, ofAlice().node());
+        loseNode(0);
+        bob.message(Message.Type.GROUPCHAT, ROOM, "after");
+        bob.expectMessage("after");
+
+        Peer resumed = resumed(alice, 2, id, 0, 1);
+        resumed.expectMessage("before");
+        resumed.expectMessage("after");
+        resumed.expectNothing();
+        bob.expectNothing();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void messagesAreNotBouncedWhileTheNewNodeHasNotAppliedTheMoveYet(int senderNode) throws Exception {
+        String id = enabled(alice);
+        alice.breakConnection();
+        Peer carol = cluster.node(senderNode).client("carol", "c");
+        TestCluster.Node destination = cluster.node(1);
+        cluster.log().stall(destination.id);
+        Peer resumed = new Peer(cluster.loop(), BareJid.of("alice@" + TestCluster.DOMAIN));
+        CompletableFuture<ResumeResult> resumption = alice.resuming(destination, resumed, id, 0);
+        until(() -> cluster.log().held(destination.id) == 1);
+        Runnable applyAtDestination = cluster.log().commitBeforeSubmitterApplies(destination.id);
+        cluster.settle();
+
+        carol.chat(alice.jid, "first");
+        carol.chat(alice.jid, "second");
+        carol.chat(alice.jid, "third");
+        cluster.settle();
+        applyAtDestination.run();
+        until(resumption::isDone);
+
+        carol.expectNothing();
+        resumed.expectMessage("first");
+        resumed.expectMessage("second");
+        resumed.expectMessage("third");
+    }
+
+    @Test
+    void aSessionSurvivesTheDrainOfEveryNodeWhileItsClientIsAway() throws Exception {
+        String id = enabled(alice);
+        bob.closeStream();
+        for (int node = 0; node < 3; node++) {
+            Peer sender = cluster.node((node + 1) % 3).client("carol", "c");
+            sender.chat(alice.jid, "round " + node);
+            cluster.settle();
+            sender.closeStream();
+            drain(node);
+            assertNotEquals(cluster.node(node).id, ofAlice().node());
+            evacuation(node).drainNode(null);
+        }
+        Peer resumed = resumed(alice, 2, id, 0, 0);
+        for (int node = 0; node < 3; node++) {
+            resumed.expectMessage("round " + node);
+        }
+        resumed.expectNothing();
+    }
+
+    @Test
+    void aDrainIsNotFinishedWhileAnotherNodeLacksANewStandby() throws Exception {
+        bob.closeStream();
+        enabled(alice);
+        cluster.node(0).standbyAcksBlocked = true;
+        evacuation(1).drainNode(StreamDrainerTest.OTHERS);
+        cluster.settle();
+        assertEquals(new DrainProgress(0, 0, null, true), cluster.node(1).core.remaining());
+    }
+
+    @Test
+    void aNodeWhoseStandbyWasDrainedMayThenCrash() throws Exception {
+        bob.closeStream();
+        String id = enabled(alice);
+        drain(1);
+        cluster.kill(cluster.node(1));
+        cluster.kill(cluster.node(0));
+        cluster.declareLost(cluster.node(0));
+        cluster.declareLost(cluster.node(1));
+        resumed(alice, 2, id, 0, 0).expectNothing();
+    }
+
+    @Test
+    void aStandbyThatStopsPassesOnTheSessionsOfALostNode() throws Exception {
+        String id = enabled(alice);
+        bob.chat(alice.jid, "unacknowledged");
+        loseNode(0);
+        assertTrue(ofAlice().waiting());
+        shutDown(1);
+        loseNode(1);
+        resumed(alice, 2, id, 0, 0).expectMessage("unacknowledged");
+    }
+
+    @Test
+    void aShutdownMovesAttachedSessions() throws Exception {
+        String id = enabled(alice);
+        shutDown(0);
+        assertNull(alice.ended());
+        assertNotEquals(cluster.node(0).id, ofAlice().node());
+        resumed(alice, 2, id, 0, 0).expectNothing();
+    }
+
+    @Test
+    void stoppingTheWholeClusterDoesNotWaitForTheTimeout() throws Exception {
+        enabled(alice);
+        long start = cluster.timers.nanos();
+        evacuation(1).handOverForShutdown();
+        evacuation(2).handOverForShutdown();
+        shutDown(0);
+        assertTrue(cluster.timers.nanos() - start < Duration.ofSeconds(2).toNanos());
+    }
+
+    @Test
+    void afterACancelledDrainTheClientResumesAtTheSameNode() throws Exception {
+        String id = enabled(alice);
+        evacuation(0).drainNode(StreamDrainerTest.OTHERS);
+        assertFalse(evacuation(0).acceptsClients() || evacuation(0).acceptsComponents());
+        assertNull(alice.ended());
+        evacuation(0).drainNode(null);
+        assertTrue(evacuation(0).acceptsClients() && evacuation(0).acceptsComponents());
+
+        Peer resumed = resumed(alice, 0, id, 0, 0);
+        cluster.timers.advance(Duration.ofSeconds(10));
+        bob.chat(alice.jid, "still here");
+        resumed.expectMessage("still here");
+        assertEquals(cluster.node(0).id, ofAlice().node());
+    }
+
+    @Test
+    void drainingClientsToAHostRedirectsOnlyThoseThatCannotResume() throws Exception {
+        String id = enabled(alice);
+        Peer plain = cluster.node(0).client("carol", "c");
+        evacuation(0).drainClients("other.example.com");
+        assertNull(alice.ended());
+        StreamError error = plain.ended();
+        assertNotNull(error);
+        assertEquals("other.example.com", error.host());
+        assertFalse(evacuation(0).acceptsClients());
+        assertTrue(evacuation(0).acceptsComponents());
+        resumed(alice, 1, id, 0, 0).expectNothing();
+    }
+
+    @Test
+    void theLastNodeKeepsItsSessionsUnlessAHostIsNamed() throws Exception {
+        enabled(alice);
+        loseNode(1);
+        loseNode(2);
+        evacuation(0).drainNode(StreamDrainerTest.OTHERS);
+        cluster.timers.advance(Duration.ofSeconds(10));
+        cluster.settle();
+        assertFalse(alice.isEnded());
+        assertEquals(1, cluster.node(0).core.remaining().sessions());
+
+        evacuation(0).drainNode(null);
+        evacuation(0).drainClients("other.example.com");
+        assertTrue(evacuation(0).acceptsClients(), "new clients are redirected, because there is no other node to try");
+        StreamError error = alice.ended();
+        assertNotNull(error);
+        assertEquals("other.example.com", error.host());
+    }
+
+    @Test
+    void inAClusterOfMixedReleasesTheStandbyTakesOverDetachedSessions() throws Exception {
+        byte[] level = Integer.toString(Cluster.LEVEL_DURABLE_STANDBY).getBytes(StandardCharsets.US_ASCII);
+        cluster.node(2)
+                .tables
+                .commit(Change.of()
+                        .put("cluster", "level/" + cluster.node(2).id, level)
+                        .build())
+                .toCompletableFuture()
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        String id = enabled(alice);
+        drain(0);
+        assertNull(alice.ended());
+        assertEquals(cluster.node(0).id, ofAlice().node());
+        bob.chat(alice.jid, "meanwhile");
+        loseNode(0);
+        resumed(alice, 2, id, 0, 0).expectMessage("meanwhile");
+    }
+
+    @Test
+    void aFencedNodeWithoutAStandbySendsNoStreamError() throws Exception {
+        enabled(alice);
+        loseNode(1);
+        loseNode(2);
+        cluster.node(0).serve(false);
+        assertNull(alice.ended());
+    }
+
+    @Test
+    void aNodeThatLearnsItWasDeclaredLostSendsNoStreamError() throws Exception {
+        enabled(alice);
+        cluster.settle();
+        cluster.node(0).cutOff = true;
+        cluster.declareLost(cluster.node(0));
+        assertNull(alice.ended());
+    }
+}

@@ -1,0 +1,88 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.trestle.server.Conference.enter;
+import static org.trestle.server.Conference.nick;
+import static org.trestle.server.Conference.until;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
+
+/**
+ * A call survives the loss of any node. The first node has the focus, the second has the bridge, and each has one of
+ * three participants.
+ */
+final class JitsiFailoverTest {
+    private static final int NODES = 3;
+    private static final Jid BREWERY = Jid.of("jvbbrewery@internal.auth." + Conference.DOMAIN);
+
+    /** A member of the call, identified by its occupant JID and its session ID. */
+    private record Party(Peer peer, int node, Jid address, String id) {
+        static Party of(Peer peer, int node, String address) throws Exception {
+            peer.drained();
+            return new Party(peer, node, Jid.of(address), Objects.requireNonNull(peer.enable(true, 0)));
+        }
+
+        Peer without(int lost, TestCluster cluster) throws Exception {
+            if (node != lost) {
+                return peer;
+            }
+            Peer fresh = new Peer(cluster.loop(), (BareJid) peer.jid.bare());
+            assertInstanceOf(ResumeResult.Resumed.class, peer.resume(cluster.node((lost + 1) % NODES), fresh, id, 0));
+            return fresh;
+        }
+    }
+
+    /** Sets up the call and returns all parties except the focus. */
+    private static List<Party> call(Conference meet) throws Exception {
+        Peer bridge = meet.serviceAccount(1, "jvb");
+        until(enter(meet.focus, BREWERY, "focus"), BREWERY + "/focus");
+        until(enter(bridge, BREWERY, "one"), BREWERY + "/one");
+        Peer[] participants = {
+            meet.participant(0, "standup"), meet.participant(1, "standup"), meet.participant(2, "standup")
+        };
+        meet.meet("standup", participants);
+        List<Party> all = new ArrayList<>(List.of(Party.of(bridge, 1, BREWERY + "/one")));
+        for (int node = 0; node < NODES; node++) {
+            all.add(Party.of(participants[node], node, Conference.room("standup") + "/" + nick(participants[node])));
+        }
+        return all;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void nobodyLeavesAndTheFocusIsAnsweredByAll(int lost) throws Exception {
+        try (Conference meet = new Conference(new TestCluster(NODES).withReplication())) {
+            List<Party> others = call(meet);
+            Party before = Party.of(meet.focus, 0, BREWERY + "/focus");
+            meet.cluster.settle();
+            meet.cluster.kill(meet.cluster.node(lost));
+            meet.cluster.declareLost(meet.cluster.node(lost));
+            Peer focus = before.without(lost, meet.cluster);
+            for (Party each : others) {
+                focus.send(Iq.of(
+                        Iq.Type.GET,
+                        null,
+                        each.address(),
+                        "there",
+                        Element.of("ping", "urn:xmpp:ping").build()));
+                Peer back = each.without(lost, meet.cluster);
+                Iq asked = assertInstanceOf(Iq.class, back.expect());
+                back.send(asked.result());
+                Iq answer = assertInstanceOf(Iq.class, focus.expect());
+                assertEquals(Iq.Type.RESULT, answer.type());
+                assertEquals(each.address(), answer.from());
+            }
+            focus.expectNothing();
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.server.RoomClients.ROOM;
+
+import io.netty.channel.EventLoop;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.xml.Element;
+
+/**
+ * Fails when a stanza between resumable sessions costs more log commands or frames between nodes than it should. Each
+ * stanza is sent alone, so that nothing is batched and the counts are the worst case on any machine.
+ * {@code CommitCostTest} limits the entries and fsyncs per command, {@code PeerTransportNodeBusTest} the acknowledgements per
+ * frame, and {@code FrameWriterTest} and {@code OutputBatcherTest} the writes.
+ */
+final class MessageCostTest extends ReplicatedClusterFixture {
+    private static final int STANZAS = 20;
+
+    /** The sender's node replicates its count of handled stanzas. */
+    private static final int SENDER_FRAMES = 1;
+
+    /** The number of event loops that serve the occupants of {@link #meeting}. */
+    private static final int MEETING_LOOPS = 3;
+
+    @Test
+    void aChatMessageIsForwardedOnceAndReplicatedOnce() throws Exception {
+        assertCost(0, SENDER_FRAMES + 2, List.of(bob), () -> alice.chat(bob.jid, "hello"));
+    }
+
+    @Test
+    void anArchivedChatMessageIsOneCommandAndIsReplicatedOnce() throws Exception {
+        for (Peer user : List.of(alice, bob)) {
+            ArchiveFixture.await(
+                    cluster.node(0).accounts.add(user.jid.bare().toString(), "a password that is good", false));
+        }
+        assertCost(1, SENDER_FRAMES + 1, List.of(bob), () -> alice.chat(bob.jid, "hello"));
+    }
+
+    @Test
+    void aRoomMessageIsOneCommandAndOneFramePerRecipientLoop() throws Exception {
+        List<Peer> occupants = meeting();
+        assertCost(
+                1, SENDER_FRAMES + MEETING_LOOPS, occupants, () -> alice.message(Message.Type.GROUPCHAT, ROOM, "hi"));
+    }
+
+    @Test
+    void aPresenceUpdateIsOneCommandAndOneFramePerRecipientLoop() throws Exception {
+        List<Peer> occupants = meeting();
+        Element status = Element.of("state", "urn:example:call")
+                .child("sources", "x".repeat(2000))
+                .build();
+        assertCost(
+                1,
+                SENDER_FRAMES + MEETING_LOOPS,
+                occupants,
+                () -> alice.send(Presence.of(Presence.Type.AVAILABLE, null, RoomClients.in("alice"), status)));
+    }
+
+    /** Returns five occupants. Three of them share one event loop of one node, and therefore one frame. */
+    private List<Peer> meeting() throws Exception {
+        List<Peer> occupants = new ArrayList<>(List.of(alice, bob));
+        TestCluster.Node node = cluster.node(2);
+        EventLoop loop = cluster.loop();
+        for (String name : List.of("carol", "dave", "erin")) {
+            occupants.add(Peer.bind(node, loop, BareJid.of(name + "@" + TestCluster.DOMAIN), "r"));
+        }
+        for (Peer occupant : occupants) {
+            RoomClients.enter(occupant, occupant.jid.local());
+            while (!(occupant.expect() instanceof Message)) {
+                // The occupants' presence comes first, and the subject last.
+            }
+            if (occupant == alice) {
+                RoomClients.configure(alice);
+            }
+        }
+        cluster.settleAll();
+        occupants.forEach(Peer::drained);
+        return occupants;
+    }
+
+    private void assertCost(int commands, int frames, List<Peer> recipients, Runnable send) throws Exception {
+        enabled(alice);
+        for (Peer recipient : recipients) {
+            if (recipient != alice) {
+                enabled(recipient);
+            }
+        }
+        for (int i = 0; i < STANZAS; i++) {
+            cluster.settle();
+            int commandsBefore = cluster.log().size();
+            long framesBefore = cluster.frames();
+            send.run();
+            for (Peer recipient : recipients) {
+                recipient.expect();
+            }
+            alice.safe().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            cluster.settle();
+            assertEquals(commands, cluster.log().size() - commandsBefore, "log commands");
+            long sent = cluster.frames() - framesBefore;
+            assertTrue(sent > 0 && sent <= frames, sent + " frames instead of at most " + frames);
+        }
+    }
+}

@@ -1,0 +1,510 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+
+import io.netty.channel.EventLoop;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.stream.BufferUsageListener;
+import org.trestle.xmpp.stream.ConferenceUrlParameters;
+import org.trestle.xmpp.stream.StanzaWrittenListener;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamListener;
+import org.trestle.xmpp.stream.StreamManagementCallbacks;
+import org.trestle.xmpp.stream.XmppStream;
+import org.trestle.xmpp.stream.c2s.BindResult;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
+import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
+
+/**
+ * A client or component of a {@link TestCluster}. The stanzas that it receives are queued in order until the test
+ * expects them.
+ */
+final class Peer extends PeerInbox {
+    private static final AtomicInteger NUMBERS = new AtomicInteger();
+
+    volatile EventLoop loop;
+    private final int number = NUMBERS.incrementAndGet();
+    private final CompletableFuture<@Nullable StreamError> ended = new CompletableFuture<>();
+    private final BlockingQueue<Boolean> readings = new LinkedBlockingQueue<>();
+    private volatile ConferenceUrlParameters query = ConferenceUrlParameters.NONE;
+    final BlockingQueue<Boolean> requests = new LinkedBlockingQueue<>();
+    private volatile @Nullable StreamListener listener;
+    private final AtomicBoolean hasSent = new AtomicBoolean();
+    final BlockingQueue<Boolean> spaces = new LinkedBlockingQueue<>();
+    volatile @Nullable Instant validUntil;
+    private volatile boolean writable = true;
+
+    /** Whether the peer's socket keeps accepting some output. */
+    volatile boolean readsSlowly;
+
+    private boolean open = true;
+    private boolean abandoned;
+    /**
+     * Whether the stream was dropped while it was dispatching a stanza. A real stream may have more stanzas to
+     * dispatch.
+     */
+    volatile boolean droppedDuringDispatch;
+
+    private volatile boolean endedItself;
+    private @Nullable StanzaWrittenListener watch;
+    private @Nullable BufferUsageListener buffers;
+
+    /** The bytes that the peer has not read; negative while it reads. */
+    private long unread = -1;
+
+    private int sent;
+    /** The output that has not reached the socket while writes are blocked; null otherwise. */
+    private @Nullable List<Stanza> blockedOutput;
+
+    Peer(EventLoop loop, Jid jid) {
+        super(jid);
+        this.loop = loop;
+    }
+
+    static Peer bind(TestCluster.Node node, EventLoop loop, BareJid account, @Nullable String resource)
+            throws Exception {
+        return bind(node, loop, account, resource, ConferenceUrlParameters.NONE);
+    }
+
+    /** Binds a resource for a client with these URL parameters. */
+    static Peer bind(
+            TestCluster.Node node,
+            EventLoop loop,
+            BareJid account,
+            @Nullable String resource,
+            ConferenceUrlParameters query)
+            throws Exception {
+        Peer peer = new Peer(loop, account);
+        peer.query = query;
+        BindResult.Bound bound = assertInstanceOf(BindResult.Bound.class, peer.bind(node, resource));
+        peer.jid = bound.jid();
+        peer.listener = bound.listener();
+        return peer;
+    }
+
+    BindResult bind(TestCluster.Node node, @Nullable String resource) throws Exception {
+        return login(node, resource).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** Starts binding a resource without waiting for the result. */
+    CompletableFuture<BindResult> login(TestCluster.Node node, @Nullable String resource) {
+        Connection stream = new Connection();
+        BareJid account = (BareJid) jid;
+        return CompletableFuture.supplyAsync(() -> node.core.clientHost().bind(stream, account, resource), loop)
+                .thenCompose(stage -> stage);
+    }
+
+    static Peer attach(TestCluster.Node node, EventLoop loop, DomainJid domain, String secret) throws Exception {
+        Peer peer = new Peer(loop, domain);
+        peer.listener = assertInstanceOf(ComponentHandshakeResult.Accepted.class, peer.handshake(node, secret))
+                .listener();
+        return peer;
+    }
+
+    ComponentHandshakeResult handshake(TestCluster.Node node, String secret) throws Exception {
+        String streamId = "stream-" + number;
+        String digest = TestCluster.digest(streamId, secret);
+        Connection stream = new Connection();
+        return CompletableFuture.supplyAsync(
+                        () -> node.core.components().handshake(stream, jid.domain(), streamId, digest), loop)
+                .thenCompose(stage -> stage)
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** Runs a task on the peer's event loop and waits for its result. */
+    <T> T on(Supplier<T> task) throws Exception {
+        return CompletableFuture.supplyAsync(task, loop).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** Sends a whitespace keepalive. */
+    Peer space() {
+        hasSent.set(true);
+        return this;
+    }
+
+    Peer send(Stanza stanza) {
+        hasSent.set(true);
+        loop.execute(() -> {
+            StreamListener server = listener;
+            if (!abandoned) {
+                assertNotNull(server);
+                server.stanza(stanza);
+                droppedDuringDispatch |= abandoned;
+            }
+        });
+        return this;
+    }
+
+    Peer message(Message.Type type, String to, String body) {
+        return send(new Message(type, Jid.of(to), null, null, null, body(body)));
+    }
+
+    Peer chat(Jid to, String body) {
+        return message(Message.Type.CHAT, to.toString(), body);
+    }
+
+    /** Sends initial presence and waits until the server reflects it, which shows that it has taken effect. */
+    Peer available(int priority) throws Exception {
+        send(Presence.of(
+                Presence.Type.AVAILABLE,
+                null,
+                null,
+                Element.of("priority", Namespaces.CLIENT)
+                        .text(Integer.toString(priority))
+                        .build()));
+        expectPresence(Presence.Type.AVAILABLE, jid);
+        // The task that echoes the presence then reads the roster. Wait for it, so that it sees no later change.
+        on(() -> true);
+        return this;
+    }
+
+    /** Returns the next stanza without waiting, or null if there is none. */
+    @Nullable
+    Stanza next() throws Exception {
+        on(() -> true);
+        return inbox.poll();
+    }
+
+    /** Asserts that no stanza is pending, by pinging the server and expecting the response next. */
+    Peer expectNothing() throws Exception {
+        String id = "nothing-" + NUMBERS.incrementAndGet();
+        send(Iq.of(
+                Iq.Type.GET,
+                null,
+                Jid.of(TestCluster.DOMAIN),
+                id,
+                Element.of("ping", "urn:xmpp:ping").build()));
+        expectIq(Iq.Type.RESULT, id);
+        return this;
+    }
+
+    /** Waits for the stream to end, and returns its stream error or null if there was none. */
+    @Nullable
+    StreamError ended() throws Exception {
+        return ended.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    boolean isEnded() {
+        return ended.isDone();
+    }
+
+    /** Waits until the server pauses or resumes reading, and returns whether it now reads. */
+    boolean reading() throws Exception {
+        Boolean on = readings.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        assertNotNull(on, "reading was not changed");
+        return on;
+    }
+
+    boolean readingUnchanged() {
+        return readings.isEmpty();
+    }
+
+    /** Sets whether the peer keeps up with its output. */
+    Peer writable(boolean now) throws Exception {
+        writable = now;
+        on(() -> {
+            StreamListener server = listener;
+            if (now && server != null) {
+                server.writable();
+            }
+            return now;
+        });
+        return this;
+    }
+
+    /** Keeps all further output from reaching the socket, until the connection breaks. */
+    Peer blockWrites() throws Exception {
+        on(() -> blockedOutput = new ArrayList<>());
+        return this;
+    }
+
+    /** From now on what the peer is sent counts as unread output in direct memory. */
+    Peer stopsReading() throws Exception {
+        on(() -> unread = 0);
+        return writable(false);
+    }
+
+    /** The stream reports this much unread output. */
+    void reportsOutput(long bytes) throws Exception {
+        on(() -> {
+            assertNotNull(buffers);
+            buffers.directOutput(bytes);
+            return true;
+        });
+    }
+
+    /** Breaks the connection without ending the stream. */
+    Peer breakConnection() throws Exception {
+        on(() -> {
+            terminate(null, true);
+            return true;
+        });
+        on(() -> true);
+        return this;
+    }
+
+    /** The client ends its stream. */
+    Peer closeStream() throws Exception {
+        on(() -> {
+            endedItself = open;
+            terminate(null, false);
+            return true;
+        });
+        on(() -> true);
+        return this;
+    }
+
+    /** Enables stream management and returns the resumption ID. */
+    @Nullable
+    String enable(boolean resume, int seconds) throws Exception {
+        return on(() -> {
+            StreamManagementCallbacks.Enabled enabled = management().enable(resume, seconds);
+            assertNotNull(enabled);
+            return enabled.id();
+        });
+    }
+
+    /** Returns the server's side of this peer. */
+    Endpoint endpoint() {
+        return assertInstanceOf(Endpoint.class, listener);
+    }
+
+    StreamManagementCallbacks management() {
+        StreamListener server = listener;
+        assertNotNull(server);
+        StreamManagementCallbacks management = server.management();
+        assertNotNull(management);
+        return management;
+    }
+
+    /** Sends a client state indication (XEP-0352). */
+    Peer nonza(String name) throws Exception {
+        assertEquals(true, isNonzaHandled(Element.of(name, "urn:xmpp:csi:0").build()));
+        return this;
+    }
+
+    /** Sends a nonza and returns whether the server recognizes it. */
+    boolean isNonzaHandled(Element element) throws Exception {
+        return on(() -> {
+            StreamListener server = listener;
+            assertNotNull(server);
+            return server.nonza(element);
+        });
+    }
+
+    /** Acknowledges this many received stanzas. */
+    @Nullable
+    StreamError acknowledge(int count) throws Exception {
+        return on(() -> management().acknowledged(count));
+    }
+
+    /** Returns how many of this peer's stanzas the server has handled. */
+    int handled() throws Exception {
+        return on(() -> management().handled());
+    }
+
+    /** Requests an acknowledgement. The result completes when the stanzas would survive a node failure. */
+    CompletableFuture<Integer> safe() throws Exception {
+        CompletableFuture<Integer> answer = new CompletableFuture<>();
+        on(() -> {
+            management().whenDurable(answer::complete);
+            return true;
+        });
+        return answer;
+    }
+
+    /** Starts {@link #resume} without waiting for the result. */
+    CompletableFuture<ResumeResult> resuming(TestCluster.Node node, Peer fresh, String id, int count) {
+        Connection stream = fresh.new Connection();
+        BareJid account = (BareJid) jid.bare();
+        fresh.jid = jid;
+        return CompletableFuture.supplyAsync(
+                        () -> node.core.clientHost().resume(stream, account, id, count), fresh.loop)
+                .thenCompose(stage -> stage);
+    }
+
+    /** Resumes this peer's session on the new connection {@code fresh}. */
+    ResumeResult resume(TestCluster.Node node, Peer fresh, String id, int count) throws Exception {
+        ResumeResult result = resuming(node, fresh, id, count).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        if (result instanceof ResumeResult.Resumed resumed) {
+            fresh.listener = resumed.listener();
+        }
+        return result;
+    }
+
+    private void terminate(@Nullable StreamError error, boolean broken) {
+        if (open) {
+            open = false;
+            if (buffers != null) {
+                buffers.directOutput(0);
+            }
+            ended.complete(error);
+            // Like a real stream, report the close in the next event loop iteration.
+            loop.execute(() -> {
+                if (watch != null) {
+                    watch.connectionClosed();
+                }
+                StreamListener server = listener;
+                if (server != null && broken) {
+                    server.broken();
+                } else if (server != null) {
+                    server.closed();
+                }
+            });
+        }
+    }
+
+    private final class Connection implements XmppStream {
+        @Override
+        public @Nullable Instant validUntil() {
+            return validUntil;
+        }
+
+        @Override
+        public void requestAcknowledgement() {
+            requests.add(true);
+        }
+
+        @Override
+        public CompletionStage<Void> moveTo(EventLoop target) {
+            if (loop.equals(target)) {
+                return CompletableFuture.completedFuture(null);
+            }
+            CompletableFuture<Void> moved = new CompletableFuture<>();
+            loop.execute(() -> {
+                loop = target;
+                target.execute(() -> moved.complete(null));
+            });
+            return moved;
+        }
+
+        @Override
+        public String id() {
+            return "stream-" + number;
+        }
+
+        @Override
+        public ConferenceUrlParameters query() {
+            return query;
+        }
+
+        @Override
+        public EventLoop loop() {
+            return loop;
+        }
+
+        @Override
+        public InetSocketAddress peer() {
+            return new InetSocketAddress("127.0.0.1", number);
+        }
+
+        @Override
+        public boolean hasAcceptedOutputWithin(Duration period) {
+            return readsSlowly;
+        }
+
+        @Override
+        public boolean secured() {
+            return true;
+        }
+
+        @Override
+        public boolean send(Stanza stanza) {
+            assertEquals(true, loop.inEventLoop());
+            if (!open) {
+                return false;
+            }
+            int count = ++sent;
+            if (unread >= 0 && buffers != null) {
+                unread += stanza.payload().length;
+                buffers.directOutput(unread);
+            }
+            if (blockedOutput != null) {
+                return blockedOutput.add(stanza);
+            }
+            if (watch != null) {
+                loop.execute(() -> watch.written(count)); // Like a real stream, flush at the end of the iteration.
+            }
+            return inbox.add(stanza);
+        }
+
+        @Override
+        public void watch(StanzaWrittenListener other) {
+            watch = other;
+        }
+
+        @Override
+        public void watchBuffers(BufferUsageListener other) {
+            buffers = other;
+        }
+
+        @Override
+        public boolean writable() {
+            return writable;
+        }
+
+        @Override
+        public void reading(boolean on) {
+            readings.add(on);
+        }
+
+        @Override
+        public boolean receivedSinceLastCheck() {
+            return hasSent.getAndSet(false);
+        }
+
+        @Override
+        public boolean endedByPeer() {
+            return endedItself;
+        }
+
+        @Override
+        public void keepAlive() {
+            spaces.add(true);
+        }
+
+        @Override
+        public void close(@Nullable StreamError error) {
+            terminate(error, false);
+        }
+
+        @Override
+        public void drop() {
+            abandoned = true;
+            listener = null;
+            terminate(null, false);
+        }
+
+        @Override
+        public void abandon(StreamError error) {
+            abandoned = true;
+            listener = null;
+            terminate(error, false);
+        }
+    }
+}

@@ -1,0 +1,196 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.policy.DrainingNodes;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamError.Condition;
+
+/** Draining components and sessions that cannot be resumed. {@link HandoverTest} covers resumable sessions. */
+final class StreamDrainerTest {
+    private static final Duration STEP = Duration.ofMillis(250);
+    static final RedirectTargets OTHERS = new RedirectTargets() {
+        @Override
+        public boolean hasNodes() {
+            return true;
+        }
+
+        @Override
+        public List<String> forClient(ConnectionPeer client) {
+            return List.of("node2:5222", "node3:5222");
+        }
+
+        @Override
+        public List<String> forComponent(ConnectionPeer component) {
+            return List.of("node2:5223", "node3:5223");
+        }
+    };
+
+    private TestCluster cluster;
+    private TestCluster.Node leaving;
+
+    @BeforeEach
+    void start() throws Exception {
+        cluster = new TestCluster(3).withReplication();
+        leaving = cluster.node(0);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        cluster.close();
+    }
+
+    private void leave() throws Exception {
+        new DrainingNodes(leaving.tables)
+                .add(leaving.id, Instant.EPOCH)
+                .toCompletableFuture()
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        leaving.core.drainer().drainNode(OTHERS);
+        cluster.settle();
+    }
+
+    private void pass(Duration time) throws Exception {
+        for (Duration left = time; left.compareTo(Duration.ZERO) > 0; left = left.minus(STEP)) {
+            cluster.timers.advance(STEP);
+            cluster.settle();
+        }
+    }
+
+    private static void assertRedirected(Peer peer) throws Exception {
+        StreamError error = peer.ended();
+        assertNotNull(error, peer.jid + " has ended its stream itself");
+        assertEquals(Condition.SEE_OTHER_HOST, error.condition());
+    }
+
+    @Test
+    void aClientIsRedirectedAfterAcknowledgingItsStanzas() throws Exception {
+        Peer alice = leaving.client("alice", "phone");
+        Peer plain = leaving.client("carol", "desk");
+        Peer bob = cluster.node(1).client("bob", "desk");
+        alice.enable(false, 0);
+        bob.chat(alice.jid, "one");
+        alice.expectMessage("one");
+        leave();
+        assertRedirected(plain);
+        pass(Duration.ofSeconds(2));
+        assertFalse(alice.isEnded(), "alice has not acknowledged the message");
+        assertNotNull(alice.requests.poll(), "an acknowledgement was requested");
+        alice.acknowledge(1);
+        pass(STEP);
+        assertRedirected(alice);
+        assertEquals(DrainProgress.NOTHING, leaving.core.remaining());
+        Peer again = cluster.node(2).client("alice", "phone");
+        bob.chat(again.jid, "two");
+        again.expectMessage("two");
+        bob.expectNothing();
+    }
+
+    @Test
+    void unacknowledgedMessagesAreStoredForTheNextSession() throws Exception {
+        Peer alice = leaving.client("alice", "phone");
+        Peer bob = cluster.node(1).client("bob", "desk");
+        assertNotNull(leaving.accounts
+                .add("alice@trestle.test", "secret", false)
+                .toCompletableFuture()
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        alice.enable(false, 0);
+        alice.available(0);
+        bob.chat(alice.jid, "one");
+        alice.expectMessage("one");
+        alice.acknowledge(2); // The client's own presence was the first stanza.
+        leave();
+        bob.chat(alice.jid, "two");
+        pass(Duration.ofSeconds(8));
+        assertRedirected(alice);
+        Peer again = cluster.node(2).client("alice", "tablet").available(0);
+        again.expectMessage("two");
+        again.expectNothing();
+        bob.expectNothing();
+    }
+
+    @Test
+    void componentConnectionsAreRedirectedOneAtATime() throws Exception {
+        Peer older = leaving.component("cb1");
+        cluster.timers.advance(Duration.ofMillis(1));
+        Peer newer = leaving.component("cb1");
+        Peer second = leaving.component("cb2");
+        Peer alice = cluster.node(1).client("alice", "phone");
+        leave();
+        pass(Duration.ofSeconds(1));
+        assertRedirected(older);
+        assertFalse(
+                newer.isEnded() || second.isEnded(),
+                "the other connections stay open until cb1 has connected elsewhere");
+        assertEquals("cb1.trestle.test", leaving.core.remaining().moving());
+        alice.chat(newer.jid, "meanwhile");
+        newer.expectMessage("meanwhile");
+        Peer moved = cluster.node(1).component("cb1");
+        pass(Duration.ofSeconds(1));
+        assertRedirected(newer);
+        pass(Duration.ofSeconds(1));
+        assertRedirected(second);
+        Peer there = cluster.node(2).component("cb2");
+        pass(Duration.ofSeconds(1));
+        assertEquals(DrainProgress.NOTHING, leaving.core.remaining());
+        alice.chat(moved.jid, "one");
+        alice.chat(there.jid, "two");
+        moved.expectMessage("one");
+        there.expectMessage("two");
+    }
+
+    @Test
+    void stanzasForACallBridgeAreBufferedUntilItReconnects() throws Exception {
+        Peer bridge = leaving.component("cb1");
+        Peer far = cluster.node(1).client("alice", "phone");
+        Peer other = cluster.node(2).component("cb2");
+        leave();
+        pass(Duration.ofSeconds(1));
+        assertRedirected(bridge);
+        for (int i = 0; i < 20; i++) {
+            far.message(Message.Type.NORMAL, "cb1.trestle.test", "alice " + i);
+            other.message(Message.Type.NORMAL, "cb1.trestle.test", "cb2 " + i);
+        }
+        cluster.settle();
+        Peer moved = cluster.node(1).component("cb1");
+        far.message(Message.Type.NORMAL, "cb1.trestle.test", "alice 20");
+        other.message(Message.Type.NORMAL, "cb1.trestle.test", "cb2 20");
+        int ofAlice = 0;
+        int ofBridge = 0;
+        for (int i = 0; i < 42; i++) {
+            Message received = (Message) moved.expect();
+            boolean isAlice = String.valueOf(received.from()).startsWith("alice");
+            String number = Integer.toString(isAlice ? ofAlice++ : ofBridge++);
+            assertEquals(
+                    Peer.body((isAlice ? "alice " : "cb2 ") + number).xml(),
+                    received.content().xml());
+        }
+        far.expectNothing();
+    }
+
+    @Test
+    void bufferedStanzasAreBouncedIfTheCallBridgeDoesNotReconnect() throws Exception {
+        Peer bridge = leaving.component("cb1");
+        Peer alice = cluster.node(1).client("alice", "phone");
+        leave();
+        pass(Duration.ofSeconds(1));
+        assertRedirected(bridge);
+        alice.message(Message.Type.NORMAL, "cb1.trestle.test", "hello");
+        alice.expectNothing();
+        pass(Duration.ofSeconds(11));
+        alice.expectError(StanzaError.Condition.RECIPIENT_UNAVAILABLE, "cb1.trestle.test");
+        assertNull(leaving.core.remaining().moving(), "the next component does not wait for cb1");
+    }
+}

@@ -1,0 +1,41 @@
+package org.trestle.server;
+
+import java.util.List;
+import org.trestle.admin.capability.Capability;
+import org.trestle.cluster.api.TableCatalog;
+import org.trestle.feature.bytestreams.SocksCapability;
+import org.trestle.feature.calls.admin.CallsCapability;
+import org.trestle.feature.contact.ContactCapability;
+import org.trestle.feature.devices.DevicesCapability;
+import org.trestle.feature.edge.admin.EdgeCapability;
+import org.trestle.feature.federation.admin.FederationCapability;
+import org.trestle.feature.jitsi.admin.JitsiCapability;
+import org.trestle.feature.ldap.LdapCapability;
+import org.trestle.feature.push.PushCapability;
+import org.trestle.feature.register.RegistrationCapability;
+import org.trestle.feature.turn.TurnCapability;
+import org.trestle.feature.upload.UploadCapability;
+
+/**
+ * The capabilities that in-process clusters have by default, so that their tests do not need the assembly. The test of
+ * another capability passes its own list to {@link TestCluster}.
+ */
+public final class TestCapabilities {
+    public static final List<Capability> ALL = List.of(
+            DevicesCapability.declaration(PushCapability::devices),
+            RegistrationCapability.DECLARATION,
+            ContactCapability.DECLARATION,
+            PushCapability.DECLARATION,
+            LdapCapability.DECLARATION,
+            JitsiCapability.DECLARATION,
+            CallsCapability.DECLARATION,
+            TurnCapability.DECLARATION,
+            FederationCapability.DECLARATION,
+            EdgeCapability.DECLARATION,
+            UploadCapability.DECLARATION,
+            SocksCapability.DECLARATION);
+
+    public static final TableCatalog TABLES = Capability.catalogOf(ALL);
+
+    private TestCapabilities() {}
+}

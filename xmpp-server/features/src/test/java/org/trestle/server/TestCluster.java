@@ -1,0 +1,449 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.local.LocalIoHandler;
+import io.netty.util.concurrent.EventExecutor;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.Capability;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
+import org.trestle.auth.callbridge.Secret;
+import org.trestle.auth.keys.ClusterKey;
+import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.StandbyAssignment;
+import org.trestle.cluster.api.StateFingerprint;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.log.ReplicatedLog;
+import org.trestle.cluster.state.ApplyBarrier;
+import org.trestle.cluster.state.ClusterState;
+import org.trestle.cluster.state.MemberCommandSubmitter;
+import org.trestle.cluster.state.MemberRecord;
+import org.trestle.cluster.state.StandbySelector;
+import org.trestle.cluster.state.StateMachineSessionDirectory;
+import org.trestle.cluster.state.StateMachineTables;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.store.replica.CommittedStoreWriteDispatcher;
+import org.trestle.store.replica.ReplicatedStore;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.stream.LoginListener;
+
+/** Several servers in one process, with the real router, sessions and components on an in-memory log and bus. */
+final class TestCluster implements AutoCloseable {
+    static final String DOMAIN = "trestle.test";
+    static final long TIMEOUT_SECONDS = 90;
+
+    /**
+     * The event loops that a round trip passes: the client's, the link's, the recipient's, and the same on the way
+     * back. A stanza that waits for an earlier one passes its own loop several more times.
+     */
+    private static final int HOPS = 12;
+
+    private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(3, LocalIoHandler.newFactory());
+    private final EventLoopGroup busLoops = new MultiThreadIoEventLoopGroup(2, LocalIoHandler.newFactory());
+    private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 100);
+    private final AtomicLong frames = new AtomicLong();
+    private final List<Capability> capabilities;
+    private final SharedLog log = new SharedLog();
+    final ManualTimers timers = new ManualTimers();
+
+    /** The event loops of servers with real sockets, if the bus must call back on them as the real one does. */
+    final List<EventLoopGroup> serverLoops = new CopyOnWriteArrayList<>();
+
+    final FakeServices services = new FakeServices();
+    final List<Node> nodes = new CopyOnWriteArrayList<>();
+
+    TestCluster(int size) throws Exception {
+        this(size, SessionLimits.DEFAULT);
+    }
+
+    TestCluster(int size, SessionLimits limits) throws Exception {
+        this(size, limits, TestCapabilities.ALL);
+    }
+
+    TestCluster(int size, SessionLimits limits, List<Capability> capabilities) throws Exception {
+        this.capabilities = capabilities;
+        for (int i = 0; i < size; i++) {
+            nodes.add(new Node(i, limits));
+        }
+        for (String name : List.of("cb1", "cb2", "cb3")) {
+            nodes.get(0)
+                    .callBridges
+                    .addSecret(name, Secret.of("secret-of-" + name))
+                    .toCompletableFuture()
+                    .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        }
+    }
+
+    /** Enables session replication, so that resumable sessions survive their nodes. */
+    TestCluster withReplication() throws Exception {
+        for (Node node : nodes) {
+            Change level = node.state.memberRowsChange(node.id, 1 << 30);
+            assertNotNull(level);
+            node.tables.commit(level).toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        }
+        settle();
+        return this;
+    }
+
+    /** Starts one more node. Like a restarted one, it has the replicated state but has not seen the events that led to it. */
+    Node addNode() throws Exception {
+        Node node = new Node(nodes.size(), SessionLimits.DEFAULT);
+        nodes.add(node);
+        node.tables
+                .commit(node.state.memberRowsChange(node.id, 1 << 30))
+                .toCompletableFuture()
+                .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        settle();
+        return node;
+    }
+
+    Node node(int index) {
+        return nodes.get(index);
+    }
+
+    EventLoop loop() {
+        return loops.next();
+    }
+
+    /** Returns the number of frames sent between nodes. */
+    long frames() {
+        return frames.get();
+    }
+
+    SharedLog log() {
+        return log;
+    }
+
+    /**
+     * Waits until all in-flight stanzas have arrived, by draining every client and bus event loop once per possible
+     * hop.
+     */
+    void settle() throws Exception {
+        for (int hop = 0; hop < HOPS; hop++) {
+            for (Node node : nodes) {
+                node.records.drained().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            }
+            for (EventLoopGroup group : List.of(loops, busLoops)) {
+                for (EventExecutor loop : group) {
+                    loop.submit(() -> {}).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                }
+            }
+        }
+    }
+
+    /** Like {@link #settle}, but also waits for tasks that were delayed by a few milliseconds. */
+    void settleAll() throws Exception {
+        for (EventLoopGroup group : List.of(loops, busLoops)) {
+            for (EventExecutor loop : group) {
+                loop.schedule(() -> {}, 5, TimeUnit.MILLISECONDS).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            }
+        }
+        settle();
+    }
+
+    /** Crashes the node. It neither sends nor receives, and the other nodes have not noticed yet. */
+    void kill(Node node) {
+        node.dead = true;
+        log.cut(node.id, true);
+    }
+
+    /** Isolates the node. Frames sent to it stay in flight until it is declared lost. */
+    void cutOff(Node node) {
+        node.cutOff = true;
+        log.cut(node.id, true);
+    }
+
+    /**
+     * Commits the entry that declares the node lost, and returns the frames that it has not acknowledged to their
+     * senders.
+     */
+    void declareLost(Node node) throws Exception {
+        Node other = nodes.stream()
+                .filter(candidate -> !candidate.dead && !candidate.cutOff)
+                .findFirst()
+                .orElseThrow();
+        new MemberCommandSubmitter(() -> other.end)
+                .lost(node.id, node.epoch)
+                .toCompletableFuture()
+                .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        nodes.stream()
+                .filter(sender -> sender != node)
+                .forEach(sender -> sender.lanes.get(0).execute(() -> sender.onReturned(node.id)));
+    }
+
+    @Override
+    public void close() throws Exception {
+        for (Node node : nodes) {
+            node.core.close("the test is over", false);
+            node.store.close();
+            node.records.close();
+        }
+        derivation.close();
+        busLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    static String digest(String streamId, String secret) throws Exception {
+        return HexFormat.of()
+                .formatHex(MessageDigest.getInstance("SHA-1")
+                        .digest((streamId + secret).getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** One server. */
+    final class Node extends TestNodeBus implements Cluster {
+        final ReplicatedLog end;
+        final StateMachineTables tables;
+        final StateMachineSessionDirectory directory;
+        final StandbySelector standbys;
+        private final ClusterState state;
+        final Map<String, Function<byte[], CompletionStage<byte[]>>> answers = new ConcurrentHashMap<>();
+        final CallBridges callBridges;
+        final Accounts accounts;
+        final CommittedStoreWriteDispatcher records = new CommittedStoreWriteDispatcher(null);
+        final ReplicatedStore store;
+        final RoutingAndSessionWiring core;
+        final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        final long epoch;
+        private final MemberRecord member;
+        /** The refused logins that were reported to the operator. */
+        final List<String> refusals = new CopyOnWriteArrayList<>();
+
+        private final List<Consumer<Boolean>> servingListeners = new CopyOnWriteArrayList<>();
+
+        /** How long the other nodes have received nothing from this one. */
+        volatile Duration silence = Duration.ZERO;
+
+        volatile boolean serving = true;
+        volatile boolean leads;
+        volatile boolean withdrawn;
+        /** How often this node has sent an RPC or registered an RPC handler. */
+        final AtomicInteger questions = new AtomicInteger();
+
+        private Node(int index, SessionLimits limits) throws Exception {
+            super(new NodeId("00000000000000a" + (index + 1)), List.of(busLoops.next(), busLoops.next()), frames);
+            end = log.end(id);
+            state = log.join(id, records);
+            ApplyBarrier others = log::everywhere;
+            tables = new StateMachineTables(state, () -> end, others)
+                    .withCatalog(Capability.catalogOf(capabilities))
+                    .declaredOnly();
+            directory = new StateMachineSessionDirectory(state, () -> end, () -> id, others);
+            standbys = new StandbySelector(state, tables, () -> id);
+            NodeAddress address = new NodeAddress("127.0.0." + (index + 1), 5290);
+            member = new MemberRecord(id, "node" + index, address, address);
+            epoch = up();
+            ClusterKey key = new ClusterKey(tables, new SecureRandom());
+            key.ensure().toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            callBridges = new ReplicatedCallBridgeStore(tables, new SecureRandom());
+            accounts = new ReplicatedAccountStore(tables, derivation, timers::now);
+            // Its periodic work is not started, because tests that advance the clock count log entries.
+            store = new ReplicatedStore(records, this, timers, registry);
+            core = new RoutingAndSessionWiring(new RoutingAndSessionWiring.Dependencies(
+                    this,
+                    store,
+                    new NoMechanisms(),
+                    accounts,
+                    callBridges,
+                    () -> Set.of(DOMAIN),
+                    limits,
+                    new FeatureContext.Product("Trestle", "test"),
+                    timers,
+                    registry,
+                    services,
+                    new LoginListener() {
+                        @Override
+                        public void refused(InetSocketAddress peer, @Nullable String who, String cause, String words) {
+                            refusals.add(who + " " + cause + ": " + words);
+                        }
+
+                        @Override
+                        public void admitted(InetSocketAddress peer, String who, boolean secured) {}
+                    },
+                    capabilities));
+        }
+
+        Peer client(String account, @Nullable String resource) throws Exception {
+            return Peer.bind(this, TestCluster.this.loop(), BareJid.of(account + "@" + DOMAIN), resource);
+        }
+
+        Peer component(String name) throws Exception {
+            return component(name, "secret-of-" + name);
+        }
+
+        Peer component(String name, String secret) throws Exception {
+            return Peer.attach(this, TestCluster.this.loop(), DomainJid.of(name + "." + DOMAIN), secret);
+        }
+
+        double counted(String meter, String... tags) {
+            return registry.counter(meter, tags).count();
+        }
+
+        void serve(boolean now) {
+            serving = now;
+            servingListeners.forEach(listener -> listener.accept(now));
+        }
+
+        /** Starts a new epoch, as a node does that regains its quorum without having been declared lost. */
+        void startNewEpoch() throws Exception {
+            up();
+            serve(true);
+            settle();
+        }
+
+        /** The same as {@link #startNewEpoch} at feature level 5, where a fenced node keeps its sessions. */
+        void recover() throws Exception {
+            new MemberCommandSubmitter(() -> end)
+                    .recovered(member)
+                    .toCompletableFuture()
+                    .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            serve(true);
+            settle();
+        }
+
+        private long up() throws Exception {
+            return new MemberCommandSubmitter(() -> end)
+                    .up(member)
+                    .toCompletableFuture()
+                    .get(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    .index();
+        }
+
+        @Override
+        ReturnedFrame returned(NodeId destination, ByteBuf frame) {
+            return new ReturnedFrame(destination, frame, timers.now(), directory.appliedIndex());
+        }
+
+        @Override
+        Node other(NodeId node) {
+            return nodes.stream()
+                    .filter(candidate -> candidate.id.equals(node))
+                    .findFirst()
+                    .orElseThrow();
+        }
+
+        @Override
+        public NodeId self() {
+            return id;
+        }
+
+        @Override
+        public Tables tables() {
+            return tables;
+        }
+
+        @Override
+        public ClusterSessionDirectory directory() {
+            return directory;
+        }
+
+        @Override
+        public NodeBus bus() {
+            return this;
+        }
+
+        @Override
+        public NodeRpc rpc() {
+            questions.incrementAndGet();
+            return new TestNodeRpc(node -> dead || other(node).dead ? null : other(node).answers, answers);
+        }
+
+        @Override
+        public StandbyAssignment standbys() {
+            return standbys;
+        }
+
+        @Override
+        public int level() {
+            return state.level();
+        }
+
+        @Override
+        public EventExecutor loop() {
+            for (EventLoopGroup group : Stream.concat(Stream.of(loops, busLoops), serverLoops.stream())
+                    .toList()) {
+                for (EventExecutor loop : group) {
+                    if (loop.inEventLoop()) {
+                        return loop;
+                    }
+                }
+            }
+            return lanes.get(0);
+        }
+
+        @Override
+        public StateFingerprint fingerprint() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public ClusterStatus status() {
+            List<ClusterStatus.Peer> peers = nodes.stream()
+                    .map(node -> new ClusterStatus.Peer(
+                            node.id,
+                            node.id.value(),
+                            new NodeAddress("127.0.0.1", 5290),
+                            new NodeAddress("127.0.0.1", 5222),
+                            true,
+                            !node.dead,
+                            node.silence))
+                    .toList();
+            return new ClusterStatus(
+                    id, true, leads ? NodeRole.LEADER : NodeRole.FOLLOWER, 1, id, null, null, 0, peers);
+        }
+
+        @Override
+        public boolean isWithdrawn() {
+            return withdrawn;
+        }
+
+        @Override
+        public boolean serving() {
+            return serving;
+        }
+
+        @Override
+        public ListenerRegistration onServing(Consumer<Boolean> listener) {
+            servingListeners.add(listener);
+            listener.accept(serving);
+            return () -> servingListeners.remove(listener);
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package org.trestle.operations.backup;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.runtime.shell.Terminal;
+import org.trestle.runtime.shell.UnusableFileException;
+
+/**
+ * A backup file that has been read completely once, which verifies its integrity, and that can be read again. Its
+ * methods block.
+ */
+final class BackupFile {
+    static final String PASSPHRASE_OPTION = "--password-file";
+
+    /** The file name extension of backups. */
+    static final String EXTENSION = ".bak";
+
+    private final ConsoleRequest request;
+    private final String name;
+    private final BackupCipher cipher;
+    private final String passphrase;
+    private final BackupSummary summary;
+
+    private BackupFile(
+            ConsoleRequest request, String name, BackupCipher cipher, String passphrase, BackupSummary summary) {
+        this.request = request;
+        this.name = name;
+        this.cipher = cipher;
+        this.passphrase = passphrase;
+        this.summary = summary;
+    }
+
+    /** An operation on an open backup. */
+    @FunctionalInterface
+    interface Use<T> {
+        T read(BackupReader backup) throws IOException, ConsoleException;
+    }
+
+    /** Asks for the passphrase and verifies the file that the first argument names. */
+    static BackupFile open(ConsoleRequest request) throws ConsoleException, IOException {
+        String name = locate(request.terminal(), request.argument(0));
+        String passphrase = request.secret(PASSPHRASE_OPTION, "passphrase of the backup", false);
+        try (InputStream in = request.terminal().open(name)) {
+            BackupCipher cipher = BackupCipher.read(new DataInputStream(in), passphrase);
+            BackupSummary summary = BackupSummary.of(new BackupReader(in, cipher));
+            BackupVersionCheck.check(summary.contents().version(), BackupVersionCheck.CURRENT);
+            return new BackupFile(request, name, cipher, passphrase, summary);
+        } catch (UnusableFileException unusable) {
+            throw refused(name, unusable);
+        }
+    }
+
+    /**
+     * Returns the name under which the backup file exists: {@code name}, or else {@code name} with {@link #EXTENSION}
+     * appended. Operators may omit the extension, as in the legacy console. Called before the operator is asked for the
+     * passphrase.
+     */
+    private static String locate(Terminal terminal, String name) throws ConsoleException, IOException {
+        try {
+            terminal.open(name).close();
+            return name;
+        } catch (ConsoleException missing) {
+            try {
+                terminal.open(name + EXTENSION).close();
+                return name + EXTENSION;
+            } catch (ConsoleException failure) {
+                missing.addSuppressed(failure);
+                throw missing;
+            }
+        }
+    }
+
+    private static ConsoleException refused(String name, UnusableFileException cause) {
+        return new ConsoleException(name + " cannot be used: " + cause.getMessage() + ". Nothing was changed", cause);
+    }
+
+    /** Returns the error for a command that has failed after its first change. */
+    static ConsoleException unfinished(String command, ConsoleException cause) {
+        return new ConsoleException(
+                cause.category(),
+                String.valueOf(cause.getMessage()).replace(". Nothing was changed", "") + ". The " + command
+                        + " is unfinished; repeat the command to continue it",
+                cause);
+    }
+
+    BackupSummary summary() {
+        return summary;
+    }
+
+    /** Returns a cipher for writing another backup file. It uses this file's passphrase, but a new key. */
+    BackupCipher newCipher(SecureRandom random) {
+        return BackupCipher.of(passphrase, random);
+    }
+
+    <T> T read(Use<T> use) throws ConsoleException, IOException {
+        try (InputStream in = request.terminal().open(name)) {
+            if (!Arrays.equals(in.readNBytes(cipher.header().length), cipher.header())) {
+                throw new UnusableFileException("it was replaced while the command was running");
+            }
+            return use.read(new BackupReader(in, cipher));
+        } catch (UnusableFileException unusable) {
+            throw refused(name, unusable);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+package org.trestle.operations.backup;
+
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.BackupSection;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.runtime.shell.UnusableFileException;
+
+/** Reads a backup sequentially, once. Any defect in the file causes an {@link UnusableFileException}. */
+final class BackupReader {
+    private final DataInputStream in;
+    private final BackupManifest contents;
+    private String table = "";
+    private boolean hasSections;
+    private boolean inSection;
+
+    BackupReader(InputStream from, BackupCipher cipher) throws IOException {
+        try {
+            InputStream plain =
+                    new BufferedInputStream(new DecryptingInputStream(from, cipher), BackupCipher.BLOCK_BYTES);
+            plain.mark(1);
+            hasSections = plain.read() != BackupWriter.FORMAT.version();
+            plain.reset();
+            in = (hasSections ? BackupWriter.FORMAT_WITH_SECTIONS : BackupWriter.FORMAT).open(plain);
+            contents = BackupManifest.read(in);
+            table = in.readUTF();
+        } catch (UnreadableDataException exception) {
+            throw new UnusableFileException(
+                    "it was written by a newer version of Trestle; use that version or a later one");
+        } catch (EOFException failure) {
+            throw truncated();
+        }
+    }
+
+    private static UnusableFileException truncated() {
+        return new UnusableFileException("it is truncated; use another copy");
+    }
+
+    BackupManifest contents() {
+        return contents;
+    }
+
+    /** Returns the name of the table that {@link #next} reads, or the empty string after the last table. */
+    String table() {
+        return table;
+    }
+
+    /**
+     * Returns the next row of the current table in key order. At the end of the table, it returns null and advances
+     * {@link #table}.
+     */
+    @Nullable
+    Row next() throws IOException {
+        try {
+            if (in.readBoolean()) {
+                return new Row(table, in.readUTF(), VersionedEncoding.bytes(in), 0);
+            }
+            table = in.readUTF();
+            if (table.isEmpty() && !hasSections) {
+                requireEnd();
+            }
+            return null;
+        } catch (EOFException failure) {
+            throw truncated();
+        }
+    }
+
+    /** Skips to the next section and returns its name, or the empty string after the last one. */
+    String nextSection() throws IOException {
+        while (!table.isEmpty()) {
+            next();
+        }
+        while (inSection) {
+            nextEntry();
+        }
+        if (!hasSections) {
+            return "";
+        }
+        try {
+            String name = in.readUTF();
+            inSection = !name.isEmpty();
+            hasSections = inSection;
+            if (!hasSections) {
+                requireEnd();
+            }
+            return name;
+        } catch (EOFException failure) {
+            throw truncated();
+        }
+    }
+
+    /** Returns the next entry of the current section, or null at its end. */
+    BackupSection.@Nullable Entry nextEntry() throws IOException {
+        try {
+            inSection = inSection && in.readBoolean();
+            return inSection ? new BackupSection.Entry(in.readUTF(), in.readInt(), VersionedEncoding.bytes(in)) : null;
+        } catch (EOFException failure) {
+            throw truncated();
+        }
+    }
+
+    private void requireEnd() throws IOException {
+        if (in.read() >= 0) {
+            throw new UnusableFileException("it has extra data at the end; use another copy");
+        }
+    }
+}

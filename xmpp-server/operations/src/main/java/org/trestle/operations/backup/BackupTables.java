@@ -1,0 +1,67 @@
+package org.trestle.operations.backup;
+
+import java.nio.charset.StandardCharsets;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.api.TableKind;
+
+/** Classifies tables for backup and restore, according to {@link TableCatalog}. */
+final class BackupTables {
+    /** The accounts table. It comes first in the file because it determines the owners of other rows. */
+    static final String ACCOUNTS = "users";
+
+    /** The tables of offline messages and of the records of uploaded files. */
+    static final String OFFLINE_MESSAGES = Accounts.DATA_TABLE_PREFIX + "offline";
+
+    static final String UPLOADS = Accounts.DATA_TABLE_PREFIX + "uploads";
+
+    /**
+     * The table that indexes pubsub nodes. In this table, the owning account is named in a row's value rather than in
+     * its key.
+     */
+    private static final String PUBSUB_NODES = "pubsub-nodes";
+
+    private BackupTables() {}
+
+    /**
+     * Returns whether backups include the table. Tables of transient state and tables that this release does not know
+     * are excluded.
+     */
+    static boolean isSaved(TableCatalog catalog, String table) {
+        TableKind kind = catalog.kindOf(table);
+        return kind != null && kind != TableKind.LIVE_STATE;
+    }
+
+    /**
+     * Returns whether a rollback keeps the table's current rows. Rows that belong to an account are kept only if that
+     * account still exists.
+     */
+    static boolean isPreservedOnRollback(TableCatalog catalog, String table) {
+        return catalog.kindOf(table) == TableKind.DURABLE_STATE;
+    }
+
+    /**
+     * Returns whether this is the table of accounts or of call bridges. Room affiliations and subscriptions can refer
+     * to the keys of these two tables.
+     */
+    static boolean holdsNames(String table) {
+        return table.equals(ACCOUNTS) || table.equals("callbridges");
+    }
+
+    /** Returns the account that owns a row, or the empty string if there is none. */
+    static String owner(Row row) {
+        return row.table().equals(PUBSUB_NODES)
+                ? new String(row.value(), StandardCharsets.UTF_8)
+                : owner(row.table(), row.key());
+    }
+
+    /** Returns the account that the key of a row names, or the empty string if the table's keys name no account. */
+    static String owner(String table, String key) {
+        if (!table.equals(ACCOUNTS) && !table.startsWith(Accounts.DATA_TABLE_PREFIX)) {
+            return "";
+        }
+        int slash = key.indexOf('/');
+        return slash < 0 ? key : key.substring(0, slash);
+    }
+}

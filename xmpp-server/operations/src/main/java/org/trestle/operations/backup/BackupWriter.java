@@ -1,0 +1,116 @@
+package org.trestle.operations.backup;
+
+import java.io.BufferedOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.trestle.admin.capability.BackupSection;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.TablesSnapshot;
+import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.feature.muc.maintenance.RoomBackup;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** Writes a backup row by row, holding at most one block in memory. */
+final class BackupWriter {
+    static final VersionedEncoding FORMAT = new VersionedEncoding(1);
+
+    /**
+     * The file format version for backups that contain a {@link BackupSection}. Earlier releases cannot read sections;
+     * this version number makes them reject the file instead of restoring only part of it.
+     */
+    static final VersionedEncoding FORMAT_WITH_SECTIONS = new VersionedEncoding(2);
+
+    /** The name of the last section, whose entries describe the items that the backup lacks. It is absent if there are none. */
+    static final String MISSING_ITEMS = "missingItems";
+
+    private BackupWriter() {}
+
+    /**
+     * Writes a backup, and returns its summary.
+     *
+     * @param absent the items that the cluster is known to lack, which the backup lists as missing
+     */
+    static BackupSummary write(
+            OutputStream to,
+            BackupCipher cipher,
+            BackupManifest contents,
+            List<BackupSection> sections,
+            BackupSection.Selection selection,
+            List<String> absent)
+            throws IOException, ConsoleException {
+        TablesSnapshot tables = selection.tables();
+        EncryptingOutputStream encrypted = new EncryptingOutputStream(to, cipher);
+        DataOutputStream out = new DataOutputStream(new BufferedOutputStream(encrypted, BackupCipher.BLOCK_BYTES));
+        boolean hasSections = !sections.isEmpty() || !absent.isEmpty();
+        out.writeByte((hasSections ? FORMAT_WITH_SECTIONS : FORMAT).version());
+        contents.write(out);
+        for (String table : order(tables)) {
+            rows(out, table, RoomBackup.isRoomTable(table) ? RoomBackup.rowsToSave(tables, table) : tables.rows(table));
+        }
+        out.writeUTF("");
+        Map<String, Long> items = new TreeMap<>();
+        List<String> missing = new ArrayList<>(absent);
+        for (BackupSection section : sections) {
+            out.writeUTF(section.name());
+            items.put(section.name(), 0L);
+            missing.addAll(section.save(selection, entry -> {
+                // The owner is checked after its data was read, because its name may have passed to another account.
+                if (selection.isSaved().test(entry.owner())) {
+                    write(out, entry);
+                    items.merge(section.name(), (long) entry.items(), Long::sum);
+                }
+            }));
+            out.writeBoolean(false);
+        }
+        if (!missing.isEmpty()) {
+            out.writeUTF(MISSING_ITEMS);
+            for (String item : missing) {
+                write(out, new BackupSection.Entry("", 1, item.getBytes(StandardCharsets.UTF_8)));
+            }
+            out.writeBoolean(false);
+        }
+        if (hasSections) {
+            out.writeUTF("");
+        }
+        out.flush();
+        encrypted.close();
+        return BackupSummary.of(contents, tables, items, missing);
+    }
+
+    private static void write(DataOutputStream out, BackupSection.Entry entry) throws IOException {
+        out.writeBoolean(true);
+        out.writeUTF(entry.owner());
+        out.writeInt(entry.items());
+        VersionedEncoding.bytes(out, entry.content());
+    }
+
+    private static List<String> order(TablesSnapshot tables) {
+        List<String> names = new ArrayList<>(tables.names().stream()
+                .filter(table -> BackupTables.isSaved(tables.catalog(), table))
+                .toList());
+        names.remove(BackupTables.ACCOUNTS);
+        names.add(
+                0,
+                BackupTables.ACCOUNTS); // The accounts table comes first even if it is empty, because it determines the
+        // owners of other rows.
+        return names;
+    }
+
+    private static void rows(DataOutputStream out, String table, Iterator<Row> rows) throws IOException {
+        out.writeUTF(table);
+        while (rows.hasNext()) {
+            Row row = rows.next();
+            out.writeBoolean(true);
+            out.writeUTF(row.key());
+            VersionedEncoding.bytes(out, row.value());
+        }
+        out.writeBoolean(false);
+    }
+}

@@ -1,0 +1,257 @@
+package org.trestle.operations.backup;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Membership;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.cluster.node.ClusterSettings;
+import org.trestle.operations.backup.RestoreProgressStore.Progress;
+import org.trestle.operations.backup.RestoreProgressStore.Stage;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.DataLoss;
+import org.trestle.runtime.console.DataLossGuard;
+import org.trestle.runtime.console.DestructiveOperationLock;
+import org.trestle.runtime.shell.ConsoleException;
+
+/**
+ * Creates a new cluster from a backup. The first node loads the replicated state and the others join it; each receives
+ * the certificate of one former member. Node identities are not restored, so a former member that comes back is not
+ * trusted. The same command continues an interrupted restore. Its methods block.
+ */
+final class RestoreProcedure {
+    static final String AS = "--as";
+    static final String DROP_DATA = "--drop-data";
+
+    /** The validity of the join tokens, long enough to set up the other hosts. */
+    private static final Duration TOKEN_LIFETIME = Duration.ofDays(1);
+
+    private final Cluster cluster;
+    private final Membership membership;
+    private final NodeSettingsAndKeyFiles own;
+    private final BackupSections sections;
+    private final InstantSource clock;
+    private final RestoreProgressStore progress;
+
+    RestoreProcedure(Cluster cluster, Membership membership, NodeSettingsAndKeyFiles own, BackupCreator snapshots) {
+        this.sections = snapshots.sections();
+        this.clock = snapshots::now;
+        this.cluster = cluster;
+        this.membership = membership;
+        this.own = own;
+        this.progress = new RestoreProgressStore(cluster.tables());
+    }
+
+    RestoreResult run(ConsoleRequest request, NodeFilesRestorer restorer) throws ConsoleException, IOException {
+        boolean joins = request.argumentOrNull(1) != null;
+        boolean clustered = cluster.status().clustered();
+        Progress unfinished = unfinished(joins);
+        if (clustered && unfinished == null) {
+            throw alreadyInCluster();
+        }
+        BackupFile file = BackupFile.open(request);
+        BackupManifest contents = file.summary().contents();
+        Stage reached = unfinished != null && unfinished.backup().equals(contents.id()) ? unfinished.stage() : null;
+        if (clustered && reached == null) {
+            throw alreadyInCluster();
+        }
+        BackupManifest.Member former = former(request, contents);
+        sections.requireKnown(file);
+        List<String> lines = new ArrayList<>();
+        if (joins) {
+            if (!clustered) {
+                join(request);
+            }
+            lines.add("this node is a member of the restored cluster, which has "
+                    + cluster.status().voters() + " voting nodes");
+            Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
+            List<String> missing = sections.restoreOnJoin(file);
+            lines.addAll(restoreLocalFiles(restorer, former));
+            return new RestoreResult(lines, List.of(), missing);
+        }
+        // With --force, a node that has not formed its cluster yet discards its progress and starts again.
+        Stage start = isForced(request) && !clustered ? null : reached;
+        List<String> missing =
+                DestructiveOperationLock.run(cluster, "backup restore", () -> load(request, file, start));
+        lines.add("this node has restored the backup of " + BackupCheckResult.time(contents.createdAt()) + ": "
+                + file.summary().describe());
+        lines.addAll(sections.finishRestore());
+        if (contents.clustered() && !clustered) {
+            Await.membership(membership.initialize(request::progress));
+        }
+        lines.addAll(restoreLocalFiles(restorer, former));
+        List<String> commands = commands(request, contents, former);
+        record(file, Stage.DONE);
+        return new RestoreResult(lines, commands, missing);
+    }
+
+    /**
+     * Returns the progress of a restore that this node has begun but not finished, or null. A node that joins has
+     * finished once it has its local files.
+     */
+    private @Nullable Progress unfinished(boolean joins) {
+        Progress restore = progress.restore();
+        if (restore == null) {
+            return null;
+        }
+        boolean isRecent = restore.time().plus(TOKEN_LIFETIME).isAfter(clock.instant());
+        boolean open = joins
+                ? restore.stage() == Stage.DONE && isRecent && !progress.hasLocalFiles(cluster.self())
+                : restore.stage() != Stage.DONE
+                        && (!cluster.status().clustered() || (isRecent && restore.stage() == Stage.STORED_DATA));
+        return open ? restore : null;
+    }
+
+    private static ConsoleException alreadyInCluster() {
+        return new ConsoleException(
+                ErrorCategory.CONFLICT,
+                "this node is already in a cluster, and a backup can be restored only onto new "
+                        + "nodes. Use \"backup rollback\" to roll back a running cluster, or run \"xmpp "
+                        + "cluster disable\" to leave the cluster first");
+    }
+
+    private static boolean isForced(ConsoleRequest request) {
+        return request.has(DROP_DATA) || request.has(DataLossGuard.FORCE);
+    }
+
+    private void record(BackupFile file, Stage stage) throws ConsoleException {
+        progress.recordRestore(new Progress(file.summary().contents().id(), stage, clock.instant()));
+    }
+
+    private List<String> restoreLocalFiles(NodeFilesRestorer restorer, BackupManifest.Member former)
+            throws ConsoleException {
+        List<String> lines = Stream.concat(
+                        Stream.of("it has the certificate and the settings of " + former.name() + " from the backup"),
+                        restorer.restore(former).stream())
+                .toList();
+        progress.recordLocalFiles(cluster.self());
+        return lines;
+    }
+
+    /** Returns the former cluster member in the backup that this node replaces. */
+    private BackupManifest.Member former(ConsoleRequest request, BackupManifest contents) throws ConsoleException {
+        String named = request.option(AS);
+        List<BackupManifest.Member> members = contents.members();
+        BackupManifest.Member found = named != null
+                ? find(members, named)
+                : Objects.requireNonNullElseGet(
+                        find(members, own.name()),
+                        () -> members.stream()
+                                .filter(member -> member.address().equals(own.address()))
+                                .findFirst()
+                                .orElse(members.get(0)));
+        if (found == null) {
+            throw new ConsoleException(
+                    ErrorCategory.MISSING,
+                    "the backup has no node " + named + "; it has "
+                            + String.join(
+                                    ", ",
+                                    members.stream()
+                                            .map(BackupManifest.Member::name)
+                                            .toList()) + ". Nothing was changed");
+        }
+        return found;
+    }
+
+    private static BackupManifest.@Nullable Member find(List<BackupManifest.Member> members, String name) {
+        return members.stream()
+                .filter(member -> member.name().equals(name))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /**
+     * Loads the backup into this node, and returns the items that are missing.
+     *
+     * @param reached the stage at which an earlier attempt was interrupted, or null
+     */
+    private List<String> load(ConsoleRequest request, BackupFile file, @Nullable Stage reached)
+            throws ConsoleException, IOException {
+        if (reached != Stage.STORED_DATA && !isForced(request)) {
+            refuseLoss(file);
+        }
+        request.progress(reached == null ? "writing the data from the backup" : "continuing the interrupted restore");
+        try {
+            Set<String> ended = reached == Stage.STORED_DATA ? endedAccounts(file) : Set.of();
+            if (reached != Stage.STORED_DATA) {
+                progress.reset();
+                record(file, Stage.TABLES);
+                sections.clear();
+                TableRestorer.restore(cluster.tables(), file);
+                record(file, Stage.STORED_DATA);
+            }
+            return sections.restore(file, owner -> !ended.contains(owner));
+        } catch (ConsoleException failure) {
+            throw BackupFile.unfinished("restore", failure);
+        }
+    }
+
+    /**
+     * Returns the accounts of the backup that were deleted after an interrupted restore had loaded them. Their data must
+     * not pass to later accounts of the same names.
+     */
+    private Set<String> endedAccounts(BackupFile file) throws ConsoleException, IOException {
+        RollbackPreview changes = RollbackPreview.of(cluster.tables().image(), file, false, account -> false);
+        Set<String> ended = new HashSet<>(changes.restoredAccounts());
+        ended.addAll(changes.replacedAccounts());
+        return ended;
+    }
+
+    private void refuseLoss(BackupFile file) throws ConsoleException, IOException {
+        RollbackPreview tables = RollbackPreview.of(cluster.tables().image(), file, false, account -> false);
+        DataLoss stored = sections.dataOf(null);
+        if (tables.losesData() || !stored.isEmpty()) {
+            String loss = Stream.of(
+                            tables.losesData() ? tables.describe() : "", stored.isEmpty() ? "" : stored.describe())
+                    .filter(part -> !part.isEmpty())
+                    .collect(Collectors.joining("; "));
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "this node has data that would be lost: " + loss
+                            + ". Nothing was changed; repeat with --force to discard it");
+        }
+    }
+
+    private void join(ConsoleRequest request) throws ConsoleException {
+        String token = request.argumentOrNull(2);
+        NodeAddress member;
+        try {
+            member = NodeAddress.parse(request.argument(1), ClusterSettings.PORT);
+        } catch (IllegalArgumentException notAnAddress) {
+            throw new ConsoleException(notAnAddress.getMessage() + "; nothing was changed", notAnAddress);
+        }
+        if (token == null) {
+            throw new ConsoleException(
+                    "the token is missing; the first node printed it when it was restored, and \"xmpp "
+                            + "cluster invite\" on that node prints a new one");
+        }
+        Await.membership(membership.join(member, token, isForced(request), request::progress));
+    }
+
+    /** Returns the commands to run on the other hosts, one per host. */
+    private List<String> commands(ConsoleRequest request, BackupManifest contents, BackupManifest.Member former)
+            throws ConsoleException {
+        String file = request.argument(0).substring(request.argument(0).lastIndexOf('/') + 1);
+        List<String> commands = new ArrayList<>();
+        for (BackupManifest.Member member : contents.members()) {
+            if (!member.equals(former)) {
+                String token = Await.appliedEverywhere(cluster, membership.invite(TOKEN_LIFETIME))
+                        .token();
+                commands.add("trestle backup restore " + file + " " + own.cluster() + " " + token + " " + AS + " "
+                        + member.name());
+            }
+        }
+        return commands;
+    }
+}

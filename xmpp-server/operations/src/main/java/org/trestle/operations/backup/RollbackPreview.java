@@ -1,0 +1,207 @@
+package org.trestle.operations.backup;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.trestle.auth.accounts.AccountIdentity;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.TablesSnapshot;
+import org.trestle.feature.muc.maintenance.RoomBackup;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** Summarizes the changes that a rollback would make, so that the operator can confirm them. */
+final class RollbackPreview {
+    /** The maximum number of names listed per category. */
+    private static final int MAX_LISTED_NAMES = 5;
+
+    private static final Map<String, String> KINDS = kinds();
+    private static final String OTHERS = "other settings";
+
+    private final TablesSnapshot now;
+    private final Map<String, Counts> counts = new LinkedHashMap<>();
+
+    private final Set<String> removedOwners = new HashSet<>();
+    private final Set<String> replacedRooms = new HashSet<>();
+    private final List<String> restoredAccounts = new ArrayList<>();
+    private final Set<String> replacedAccounts = new TreeSet<>();
+    private final Set<String> unidentifiedAccounts = new TreeSet<>();
+    private final List<Change.Op> settings = new ArrayList<>();
+
+    private static Map<String, String> kinds() {
+        Map<String, String> kinds = new LinkedHashMap<>();
+        kinds.put(BackupTables.ACCOUNTS, "users");
+        kinds.put("callbridges", "call bridges");
+        kinds.put("operators", "administrators");
+        kinds.put("domains", "domains");
+        kinds.put("of-account.rosters", "rosters");
+        kinds.put(RoomBackup.ROOMS, "persistent rooms");
+        kinds.put("spaces", "spaces");
+        kinds.put("turn-users", "TURN users");
+        kinds.put("turn-keys", "TURN keys");
+        return kinds;
+    }
+
+    private static final class Counts {
+        private final List<String> removedNames = new ArrayList<>();
+        private int removed;
+        private int restored;
+        private int changed;
+
+        String describe(Set<String> replaced) {
+            List<String> describe = new ArrayList<>();
+            if (removed > 0) {
+                describe.add(removed + " removed (" + String.join(", ", removedNames)
+                        + (removed > removedNames.size() ? ", …" : "") + ")");
+            }
+            if (!replaced.isEmpty()) {
+                describe.add(
+                        replaced.size() + " replaced by another account of the same name (" + list(replaced) + ")");
+            }
+            if (restored > 0) {
+                describe.add(restored + " restored");
+            }
+            if (changed > 0) {
+                describe.add(changed + " changed back");
+            }
+            return String.join(", ", describe);
+        }
+    }
+
+    /** Compares the tables with a backup. The parameters are those of {@link BackupDiff}. */
+    static RollbackPreview of(TablesSnapshot now, BackupFile file, boolean running, Predicate<String> guests)
+            throws ConsoleException, IOException {
+        RollbackPreview preview = new RollbackPreview(now);
+        return file.read(backup -> {
+            BackupDiff differences = new BackupDiff(now, running, guests, preview::count);
+            differences.find(backup);
+            differences.occupiedRooms().forEach(preview::count);
+            return preview;
+        });
+    }
+
+    RollbackPreview(TablesSnapshot now) {
+        this.now = now;
+        KINDS.values().forEach(kind -> counts.put(kind, new Counts()));
+        counts.put(OTHERS, new Counts());
+    }
+
+    void count(Change.Op op) {
+        if (BackupTables.isPreservedOnRollback(now.catalog(), op.table())
+                && BackupTables.owner(op.table(), op.key()).isEmpty()) {
+            // Do not count tombstones and room history. They change only together with their account or room, which is
+            // counted.
+            return;
+        }
+        Counts kind = counts.computeIfAbsent(KINDS.getOrDefault(op.table(), OTHERS), none -> new Counts());
+        if (op.delete()) {
+            kind.removed++;
+            if (kind.removedNames.size() < MAX_LISTED_NAMES) {
+                kind.removedNames.add(op.key());
+            }
+        } else if (now.get(op.table(), op.key()) == null) {
+            kind.restored++;
+        } else {
+            kind.changed++;
+        }
+        if (op.table().equals(BackupTables.ACCOUNTS) || op.table().equals(RoomBackup.ROOMS)) {
+            compareOwner(op);
+        } else if (!KINDS.containsKey(op.table())
+                && BackupTables.owner(op.table(), op.key()).isEmpty()
+                && !RoomBackup.isRoomTable(op.table())) {
+            settings.add(op);
+        }
+    }
+
+    /** Determines what a write to the row of an account or a room means for its stored data. */
+    private void compareOwner(Change.Op op) {
+        Row current = now.get(op.table(), op.key());
+        Row saved = new Row(op.table(), op.key(), op.value(), 0);
+        if (op.delete()) {
+            removedOwners.add(op.key());
+        } else if (op.table().equals(RoomBackup.ROOMS)) {
+            if (current != null && !RoomBackup.isSameRoom(current, saved)) {
+                replacedRooms.add(op.key());
+            }
+        } else if (current == null) {
+            restoredAccounts.add(op.key());
+        } else if (AccountIdentity.hasEnded(current, saved)) {
+            replace(op.key());
+        } else if (AccountIdentity.of(current) == AccountIdentity.NONE) {
+            unidentifiedAccounts.add(op.key());
+        }
+    }
+
+    /** Records that an account whose row changes is not the account of that name in the backup. */
+    void replace(String account) {
+        unidentifiedAccounts.remove(account);
+        replacedAccounts.add(account);
+        Objects.requireNonNull(counts.get(KINDS.get(BackupTables.ACCOUNTS))).changed--;
+    }
+
+    /** Returns the accounts whose names belong to other accounts in the backup. */
+    Set<String> replacedAccounts() {
+        return replacedAccounts;
+    }
+
+    /** Returns the accounts that only the backup has. */
+    List<String> restoredAccounts() {
+        return restoredAccounts;
+    }
+
+    /** Returns the accounts that differ from the backup, and have no {@link AccountIdentity} on either side. */
+    Set<String> unidentifiedAccounts() {
+        return unidentifiedAccounts;
+    }
+
+    /** Returns the accounts and rooms whose stored data is deleted. */
+    Set<String> endedOwners() {
+        Set<String> ended = new HashSet<>(removedOwners);
+        ended.addAll(replacedAccounts);
+        ended.addAll(replacedRooms);
+        return ended;
+    }
+
+    /** Returns the writes to settings of the whole cluster. */
+    List<Change.Op> settings() {
+        return settings;
+    }
+
+    /** Returns the first few names, separated by commas. */
+    static String list(Set<String> names) {
+        return names.stream().limit(MAX_LISTED_NAMES).collect(Collectors.joining(", "))
+                + (names.size() > MAX_LISTED_NAMES ? ", …" : "");
+    }
+
+    /** Returns whether data that an operator or user entered would be deleted. */
+    boolean losesData() {
+        return !replacedAccounts.isEmpty()
+                || counts.entrySet().stream()
+                        .anyMatch(kind ->
+                                kind.getValue().removed > 0 && !kind.getKey().equals(OTHERS));
+    }
+
+    boolean isEmpty() {
+        return describe().isEmpty();
+    }
+
+    /** Returns a text such as {@code users: 2 removed (a@x, b@x), 1 restored; call bridges: 1 changed back}. */
+    String describe() {
+        List<String> describe = new ArrayList<>();
+        counts.forEach((kind, count) -> {
+            String text = count.describe(kind.equals(KINDS.get(BackupTables.ACCOUNTS)) ? replacedAccounts : Set.of());
+            if (!text.isEmpty()) {
+                describe.add(kind + ": " + text);
+            }
+        });
+        return String.join("; ", describe);
+    }
+}

@@ -1,0 +1,241 @@
+package org.trestle.operations.backup;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.feature.muc.maintenance.RoomBackup;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.CommandFileResult;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.DataLoss;
+import org.trestle.runtime.console.DataLossGuard;
+import org.trestle.runtime.console.DestructiveOperationLock;
+import org.trestle.runtime.shell.AtomicFileOutputStream;
+import org.trestle.runtime.shell.ConsoleException;
+
+/**
+ * Rolls a running cluster back to a backup. The membership and the connections are preserved. Every step can be
+ * repeated, so the same command continues an interrupted rollback. Its methods block.
+ */
+final class RollbackProcedure {
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+    private static final int NAMES_PER_CLEANUP = 200;
+    private static final Duration CLEANUP_TIMEOUT = Duration.ofMinutes(5);
+
+    private final Cluster cluster;
+    private final BackupCreator snapshots;
+    private final Accounts accounts;
+    private final DeletedAccountTombstones deletedNames;
+    private final RestoreProgressStore progress;
+
+    /** Whether this run may have changed the cluster. */
+    private boolean hasChanged;
+
+    /** The backup that undoes this run, or null if none was written. */
+    private @Nullable String kept;
+
+    RollbackProcedure(
+            Cluster cluster, BackupCreator snapshots, Accounts accounts, DeletedAccountTombstones deletedNames) {
+        this.cluster = cluster;
+        this.snapshots = snapshots;
+        this.accounts = accounts;
+        this.deletedNames = deletedNames;
+        this.progress = new RestoreProgressStore(cluster.tables());
+    }
+
+    BackupCommandResult run(ConsoleRequest request) throws ConsoleException, IOException {
+        if (!cluster.serving()) {
+            throw new ConsoleException(
+                    ErrorCategory.BUSY, "this node has no quorum, so nothing can be changed (\"xmpp cluster status\")");
+        }
+        BackupFile file = BackupFile.open(request);
+        snapshots.sections().requireKnown(file);
+        try {
+            return request.has(DataLossGuard.FORCE)
+                    ? DestructiveOperationLock.run(cluster, "backup rollback", () -> rollBack(request, file))
+                    : rollBack(request, file);
+        } catch (ConsoleException failure) {
+            throw hasChanged ? unfinished(failure) : failure;
+        }
+    }
+
+    /** Names the backup of the previous state, because that of a repeated run contains the changes of this one. */
+    private ConsoleException unfinished(ConsoleException cause) {
+        ConsoleException failure = BackupFile.unfinished("rollback", cause);
+        return kept == null
+                ? failure
+                : new ConsoleException(
+                        failure.category(),
+                        failure.getMessage() + ". Keep " + CommandFileResult.name(kept)
+                                + ", which contains the state before this attempt",
+                        cause);
+    }
+
+    private BackupCommandResult rollBack(ConsoleRequest request, BackupFile file) throws ConsoleException, IOException {
+        Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
+        BackupManifest contents = file.summary().contents();
+        String time = BackupCheckResult.time(contents.createdAt());
+        RollbackPreview preview = preview(file);
+        int unfinished = progress.pendingOwners(contents.id()).size();
+        if (preview.isEmpty() && unfinished == 0) {
+            return new BackupCommandResult(
+                    List.of("the cluster already matches the backup; nothing was changed"), null, List.of());
+        }
+        String changes = describe(preview, unfinished);
+        DataLoss loss = loss(preview);
+        if (!request.has(DataLossGuard.FORCE)) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "nothing was changed yet. This backup was made at " + time
+                            + "; a rollback would make these changes: "
+                            + changes + (loss.isEmpty() ? "" : ". It would delete " + loss.describe())
+                            + caution(preview) + ". Repeat the command with --force to apply them");
+        }
+        List<String> lines = new ArrayList<>(List.of("all nodes are rolled back to " + time + ": " + changes));
+        if (!loss.isEmpty()) {
+            lines.add("the rollback has deleted " + loss.describe());
+        }
+        if (!preview.isEmpty()) {
+            kept = saveCurrentState(request, file, preview.endedOwners(), lines);
+            freeNames(preview);
+            rollBackTables(file);
+        }
+        List<String> missing = restoreStoredData(request, file);
+        Await.appliedEverywhere(cluster);
+        return new BackupCommandResult(lines, kept, missing);
+    }
+
+    private boolean isGuest(String account) {
+        return accounts.status(account).expiry() != null;
+    }
+
+    private RollbackPreview preview(BackupFile file) throws ConsoleException, IOException {
+        RollbackPreview preview = RollbackPreview.of(cluster.tables().image(), file, true, this::isGuest);
+        if (!preview.unidentifiedAccounts().isEmpty()) {
+            snapshots
+                    .sections()
+                    .deletedSince(file.summary().contents().createdAt(), Set.copyOf(preview.unidentifiedAccounts()))
+                    .forEach(preview::replace);
+        }
+        return preview;
+    }
+
+    private static String describe(RollbackPreview preview, int unfinished) {
+        if (unfinished == 0) {
+            return preview.describe();
+        }
+        return (preview.isEmpty() ? "" : preview.describe() + "; ")
+                + "accounts and rooms whose stored data an interrupted rollback left incomplete: " + unfinished
+                + " completed";
+    }
+
+    private DataLoss loss(RollbackPreview preview) throws ConsoleException {
+        Set<String> ended = preview.endedOwners();
+        long offline = ended.stream()
+                .mapToLong(owner -> cluster.tables()
+                        .rows(BackupTables.OFFLINE_MESSAGES, owner + "/")
+                        .size())
+                .sum();
+        return snapshots
+                .sections()
+                .dataOf(ended)
+                .and(offline, "offline message", "offline messages")
+                .and(snapshots.sections().lossFromSettings(preview.settings()));
+    }
+
+    private static String caution(RollbackPreview preview) {
+        return preview.unidentifiedAccounts().isEmpty()
+                ? ""
+                : ". An earlier release created " + RollbackPreview.list(preview.unidentifiedAccounts())
+                        + ", so the rollback cannot always tell whether such a name has passed to another person;"
+                        + " if it has, delete that user first";
+    }
+
+    /** Writes the backup that undoes the rollback. It includes the files in S3 that the rollback deletes there. */
+    private String saveCurrentState(ConsoleRequest request, BackupFile file, Set<String> ended, List<String> lines)
+            throws ConsoleException, IOException {
+        String name = "before-rollback-" + TIME.format(snapshots.now()) + BackupFile.EXTENSION;
+        AtomicFileOutputStream out = request.terminal().create(name, false);
+        int unreadable = snapshots
+                .write(out, file.newCipher(snapshots.random()), ended::contains)
+                .missing()
+                .size();
+        String saved = out.finish();
+        lines.add("the previous state is in " + CommandFileResult.name(saved)
+                + ", with the same passphrase; to undo the rollback, run \"backup rollback\" with that file");
+        if (unreadable > 0) {
+            lines.add("that file lacks "
+                    + DataLoss.of(unreadable, "item", "items").describe()
+                    + " that could not be read; \"backup check\" lists what is missing");
+        }
+        return saved;
+    }
+
+    /**
+     * Ensures that the accounts which the rollback brings back inherit nothing from later accounts of the same names.
+     * Those accounts are deleted like any other, which ends their sessions and removes their data and their rights.
+     */
+    private void freeNames(RollbackPreview preview) throws ConsoleException {
+        List<String> names = new ArrayList<>(preview.restoredAccounts());
+        for (String account : preview.replacedAccounts()) {
+            hasChanged = true;
+            Await.done(accounts.del(account), Await.CHANGE_TIMEOUT);
+            names.add(account);
+        }
+        for (int from = 0; from < names.size(); from += NAMES_PER_CLEANUP) {
+            Await.done(
+                    deletedNames.prepare(names.subList(from, Math.min(names.size(), from + NAMES_PER_CLEANUP))),
+                    CLEANUP_TIMEOUT);
+        }
+    }
+
+    private void rollBackTables(BackupFile file) throws ConsoleException, IOException {
+        List<Row> rooms = cluster.tables().rows(RoomBackup.ROOMS);
+        TableRestorer.rollBack(cluster.tables(), file, this::isGuest, this::requireAllMembers, snapshots.now());
+        hasChanged = true;
+        for (Row room : rooms) {
+            if (cluster.tables().get(RoomBackup.ROOMS, room.key()) == null) {
+                snapshots.sections().deleteRoom(room.key());
+            }
+        }
+    }
+
+    private List<String> restoreStoredData(ConsoleRequest request, BackupFile file)
+            throws ConsoleException, IOException {
+        String backup = file.summary().contents().id();
+        Set<String> pending = progress.pendingOwners(backup);
+        if (pending.isEmpty()) {
+            return List.of();
+        }
+        hasChanged = true;
+        request.progress("restoring archives, profiles and uploaded files");
+        // An account that is deleted meanwhile loses its mark, so a new account of that name gets none of its data.
+        List<String> missing =
+                snapshots.sections().restore(file, owner -> pending.contains(owner) && progress.isPending(owner));
+        progress.finishRollback(backup);
+        return missing;
+    }
+
+    private void requireAllMembers() throws ConsoleException {
+        List<String> unavailable = snapshots.unavailableNodes();
+        if (!unavailable.isEmpty()) {
+            throw new ConsoleException(
+                    ErrorCategory.BUSY,
+                    "a rollback of this size requires all members to be up and to run this version; "
+                            + String.join(", ", unavailable) + " did not respond. Nothing was changed");
+        }
+    }
+}

@@ -1,0 +1,136 @@
+package org.trestle.operations.backup;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.AccountIdentity;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TablesSnapshot;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.feature.muc.maintenance.RoomBackup;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** Makes the replicated tables match a backup. Its methods block. */
+final class TableRestorer {
+    /**
+     * The maximum number of times that the tables are compared with the backup and corrected. Changes that other
+     * writers make after the last pass are kept.
+     */
+    private static final int MAX_PASSES = 3;
+
+    private final Tables tables;
+    private final BackupFile file;
+    private final Predicate<String> guests;
+    private final ChunkedTableChange.Precondition precondition;
+
+    /** The time at which the rollback started; null for a restore onto a node without clients. */
+    private final @Nullable Instant rollbackTime;
+
+    private TableRestorer(
+            Tables tables,
+            BackupFile file,
+            Predicate<String> guests,
+            ChunkedTableChange.Precondition precondition,
+            @Nullable Instant rollbackTime) {
+        this.tables = tables;
+        this.file = file;
+        this.guests = guests;
+        this.precondition = precondition;
+        this.rollbackTime = rollbackTime;
+    }
+
+    /** Replaces the tables of a new node. */
+    static void restore(Tables tables, BackupFile file) throws ConsoleException, IOException {
+        new TableRestorer(tables, file, account -> false, () -> {}, null).apply();
+    }
+
+    /**
+     * Rolls back the tables of a running cluster. The change that brings back an account or a room also marks its stored
+     * data as pending in the {@link RestoreProgressStore}.
+     */
+    static void rollBack(
+            Tables tables,
+            BackupFile file,
+            Predicate<String> guests,
+            ChunkedTableChange.Precondition precondition,
+            Instant now)
+            throws ConsoleException, IOException {
+        new TableRestorer(tables, file, guests, precondition, now).apply();
+    }
+
+    /** Other writers may change the tables meanwhile, so the comparison is repeated until no differences remain. */
+    private void apply() throws ConsoleException, IOException {
+        boolean running = rollbackTime != null;
+        boolean tracksDeletions = true;
+        for (int round = 0; round < MAX_PASSES; round++) {
+            TablesSnapshot now = tables.image();
+            ChunkedTableChange change = new ChunkedTableChange(tables, running, precondition);
+            BackupDiff differences = new BackupDiff(now, running, guests, op -> {
+                change.add(running ? guarded(now, op) : op);
+                track(now, op, change);
+            });
+            file.read(backup -> {
+                differences.find(backup);
+                return true;
+            });
+            for (Change.Op room : differences.occupiedRooms()) {
+                track(now, room, change);
+            }
+            tracksDeletions = differences.tracksDeletions();
+            if (change.total() > 0) {
+                change.commit();
+            } else if (differences.occupiedRooms().isEmpty()) {
+                break;
+            }
+            differences.restoreOccupiedRooms(tables);
+        }
+        if (!tracksDeletions) {
+            // Make the one-time cleanup of references to deleted accounts run again, by deleting the marker that
+            // records its completion. The backup comes from an earlier release, so its rooms may contain such
+            // references.
+            Await.done(
+                    tables.commit(Change.of()
+                            .delete(DeletedAccountTombstones.MIGRATIONS, DeletedAccountTombstones.TRACKED)
+                            .build()),
+                    Await.CHANGE_TIMEOUT);
+        }
+    }
+
+    /** Keeps a saved account from overwriting another account of the same name, whose data it would inherit. */
+    private static Change.Op guarded(TablesSnapshot now, Change.Op op) throws ConsoleException {
+        if (op.delete() || !op.table().equals(BackupTables.ACCOUNTS)) {
+            return op;
+        }
+        Row current = now.get(op.table(), op.key());
+        if (AccountIdentity.hasEnded(current, new Row(op.table(), op.key(), op.value(), 0))) {
+            throw new ConsoleException(
+                    ErrorCategory.BUSY, "the user " + op.key() + " was added while the rollback was running");
+        }
+        return current == null ? new Change.Op(op.table(), op.key(), op.value(), false, Change.ABSENT) : op;
+    }
+
+    /** Updates the mark of pending data if the write removes or brings back an account or a room. */
+    private void track(TablesSnapshot now, Change.Op op, ChunkedTableChange change) throws ConsoleException {
+        boolean isRoom = op.table().equals(RoomBackup.ROOMS);
+        if (rollbackTime == null || !(isRoom || op.table().equals(BackupTables.ACCOUNTS))) {
+            return;
+        }
+        Row current = now.get(op.table(), op.key());
+        if (!op.delete()
+                && current != null
+                && (!isRoom || RoomBackup.isSameRoom(current, new Row(op.table(), op.key(), op.value(), 0)))) {
+            return;
+        }
+        Change.Op mark = !op.delete() && file.summary().owners().contains(op.key())
+                ? RestoreProgressStore.markPending(op, file.summary().contents().id(), rollbackTime)
+                : new RestoreProgressStore(tables).unmark(op);
+        if (mark != null) {
+            change.add(mark);
+        }
+    }
+}

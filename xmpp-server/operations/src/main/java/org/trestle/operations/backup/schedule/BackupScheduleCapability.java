@@ -1,0 +1,48 @@
+package org.trestle.operations.backup.schedule;
+
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
+import java.util.concurrent.Executor;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.NodeHooks;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.upload.storage.BlockingAsyncAdapter;
+import org.trestle.feature.upload.storage.S3BucketProvider;
+import org.trestle.operations.backup.BackupCreator;
+
+/** Registers scheduled backups with the node. */
+public final class BackupScheduleCapability {
+    public static final Capability DECLARATION = Capability.builder()
+            .commands(BackupScheduleCommands::definitions)
+            // The schedule is not backed up, because a restored cluster must not delete the original one's backups.
+            .table("backup-schedule", LIVE_STATE)
+            .metric(
+                    "backup.age",
+                    "Time since the latest complete scheduled backup began, or since the schedule was set if there is none; 0 without a schedule.")
+            .alarm(
+                    BackupAgeAlarm.BACKUP_TOO_OLD,
+                    "Backups are scheduled, but the latest complete one is older than the allowed age.")
+            .build();
+
+    private BackupScheduleCapability() {}
+
+    /** @param queries runs the blocking requests of other nodes */
+    public static void install(NodeContext node, BackupCreator creator, Executor queries) {
+        Cluster cluster = node.cluster();
+        BackupScheduler scheduler = new BackupScheduler(new BackupScheduler.Dependencies(
+                cluster,
+                node.config().node().name(),
+                node.config().data(),
+                creator,
+                S3BucketProvider::connectToS3,
+                node.timers(),
+                BlockingAsyncAdapter.newExecutor("scheduled-backup", 1),
+                node.metrics()));
+
+        NodeHooks hooks = node.hooks();
+        hooks.add(new BackupScheduleCommands(scheduler, queries));
+        hooks.addAlarms(new BackupAgeAlarm(cluster.tables(), node.timers()::now));
+        hooks.addSecrets(new BackupScheduleStore(cluster.tables())::secrets);
+    }
+}

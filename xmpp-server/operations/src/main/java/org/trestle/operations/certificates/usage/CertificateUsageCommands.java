@@ -1,0 +1,148 @@
+package org.trestle.operations.certificates.usage;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.OutputFields;
+import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** The command {@code pki usage}, which shows each certificate that any node presents, and where it is used. */
+public final class CertificateUsageCommands implements Subsystem {
+    private static final String RPC = "pki.usage";
+    /** The timeout of the command, which is longer than the timeout of the RPC to each node. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private record NodeUse(String node, CertificateUse use) {
+        @Override
+        public String toString() {
+            String service = switch (use.service()) {
+                case "node" -> "XMPP, call bridges and HTTPS";
+                case "domain" -> "clients of " + use.domain();
+                default -> use.service();
+            };
+            return node + ": " + service + " (" + use.file() + ")";
+        }
+    }
+
+    private record UsedCertificate(CertificateUse.Details details, List<NodeUse> uses) {
+        List<String> problems() {
+            return uses.stream()
+                    .flatMap(each -> each.use().problems().stream())
+                    .distinct()
+                    .toList();
+        }
+    }
+
+    private record UsageReport(List<UsedCertificate> certificates, List<String> unresponsive) {}
+
+    private static final OutputFields<NodeUse> USE = OutputFields.<NodeUse>of()
+            .with("node", OutputSchema.TEXT, NodeUse::node)
+            .with("service", OutputSchema.TEXT, each -> each.use().service())
+            .optional(
+                    "domain",
+                    OutputSchema.TEXT,
+                    each -> each.use().domain().isEmpty() ? null : each.use().domain())
+            .with("file", OutputSchema.TEXT, each -> each.use().file());
+
+    private static final OutputFields<UsedCertificate> CERTIFICATE = OutputFields.<UsedCertificate>of()
+            .with(
+                    "Subject",
+                    "subject",
+                    OutputSchema.TEXT,
+                    each -> each.details().subject())
+            .with(
+                    "Names",
+                    "names",
+                    OutputSchema.list(OutputSchema.TEXT),
+                    each -> each.details().names())
+            .with("Issuer", "issuer", OutputSchema.TEXT, each -> each.details().issuer())
+            .with(
+                    "Valid from",
+                    "validFrom",
+                    OutputSchema.TEXT,
+                    each -> each.details().validFrom())
+            .with(
+                    "Valid until",
+                    "validUntil",
+                    OutputSchema.TEXT,
+                    each -> each.details().validUntil())
+            .with("SHA-256", "sha256", OutputSchema.TEXT, each -> each.details().sha256())
+            .with("Used by", "uses", OutputSchema.column(USE), UsedCertificate::uses)
+            .optional(
+                    "Problem",
+                    "problems",
+                    OutputSchema.column(OutputSchema.TEXT),
+                    each -> each.problems().isEmpty() ? null : each.problems());
+
+    private static final OutputFields<UsageReport> REPORT = OutputFields.<UsageReport>of()
+            .with("certificates", OutputSchema.list(CERTIFICATE), UsageReport::certificates)
+            .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), UsageReport::unresponsive)
+            .withText(report -> OutputFields.blocks("certificates", CERTIFICATE, "no certificates")
+                    .text(report.certificates()));
+
+    private final ClusterQuery query;
+
+    /** @param executor builds the replies to other nodes */
+    public CertificateUsageCommands(ClusterQuery query, Supplier<List<CertificateUse>> local, Executor executor) {
+        this.query = query;
+        query.register(
+                RPC,
+                parameter -> CompletableFuture.completedFuture(local)
+                        .thenApplyAsync(
+                                uses -> uses.get().stream()
+                                        .map(CertificateUse::row)
+                                        .toList(),
+                                executor));
+    }
+
+    @Override
+    public String name() {
+        return "certificate usage";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<CertificateUsageCommands, ?>> definitions() {
+        return List.of(CommandDefinition.readOnly(
+                "pki usage",
+                "",
+                "shows the certificates that all nodes present and where each is used, the first to expire first",
+                REPORT,
+                CertificateUsageCommands::usage));
+    }
+
+    private UsageReport usage(ConsoleRequest request) throws ConsoleException {
+        ClusterQuery.Replies replies = Await.done(query.query(RPC), TIMEOUT);
+        replies.unresponsive()
+                .forEach(node -> request.progress(
+                        node + " does not respond or runs an earlier release: its certificates are not shown"));
+        Map<CertificateUse.Details, List<NodeUse>> uses = new LinkedHashMap<>();
+        replies.rows()
+                .forEach((node, rows) -> rows.stream()
+                        .map(CertificateUse::of)
+                        .forEach(use -> uses.computeIfAbsent(use.certificate(), details -> new ArrayList<>())
+                                .add(new NodeUse(node, use))));
+        return new UsageReport(
+                uses.entrySet().stream()
+                        .map(each -> new UsedCertificate(each.getKey(), each.getValue()))
+                        .sorted(Comparator.comparing(each -> each.details().validUntil()))
+                        .toList(),
+                replies.unresponsive());
+    }
+}

@@ -1,0 +1,282 @@
+package org.trestle.operations.cluster;
+
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
+import org.trestle.runtime.console.CheckResult;
+import org.trestle.runtime.console.DurationText;
+import org.trestle.runtime.console.OutputFields;
+import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.shell.BuildInfo;
+
+/**
+ * The output of {@code xmpp cluster status}. It begins with the lines that the legacy product printed, because scripts
+ * parse them; further details follow. A node without a quorum shows its last known state and the age of that state.
+ *
+ * @param draining the nodes that are draining
+ * @param builds the builds of the members that have reported one
+ * @param checked whether the command exits with an error code if this node has no quorum or is still joining
+ */
+record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, BuildInfo> builds, boolean checked) {
+    /** Tells the operator how to recover the cluster when this is the only surviving node. */
+    static final String RECOVERY_ADVICE =
+            "If the other nodes and their disks are permanently lost, recover from this node's "
+                    + "disk: run \"xmpp cluster disable --force\", \"xmpp cluster initialize\" and \"xmpp "
+                    + "enable\" here, then \"xmpp cluster join\" on new nodes. Never do this if another "
+                    + "node may come back: the result would be two separate clusters.";
+
+    private static final OutputFields<ClusterReport> QUORUM = OutputFields.<ClusterReport>of()
+            .with("up", OutputSchema.NUMBER, report -> report.status().votersUp())
+            .with("voters", OutputSchema.NUMBER, report -> report.status().voters())
+            .with("mayLose", OutputSchema.NUMBER, report -> report.status().failureTolerance())
+            .with("words", OutputSchema.TEXT, ClusterReport::quorum);
+
+    private static final OutputFields<ReplicatedStateMemoryUsage.Part> PART =
+            OutputFields.<ReplicatedStateMemoryUsage.Part>of()
+                    .with("name", OutputSchema.TEXT, ReplicatedStateMemoryUsage.Part::name)
+                    .with("bytes", OutputSchema.NUMBER, ReplicatedStateMemoryUsage.Part::bytes)
+                    .with("limit", OutputSchema.NUMBER, ReplicatedStateMemoryUsage.Part::limit);
+
+    private static final OutputFields<ReplicatedStateMemoryUsage> MEMORY = OutputFields.<ReplicatedStateMemoryUsage>of()
+            .with("bytes", OutputSchema.NUMBER, ReplicatedStateMemoryUsage::bytes)
+            .with("limit", OutputSchema.NUMBER, ReplicatedStateMemoryUsage::limit)
+            .with("alarm", OutputSchema.FLAG, ReplicatedStateMemoryUsage::alarm)
+            .with("parts", OutputSchema.list(PART), ReplicatedStateMemoryUsage::parts);
+
+    /**
+     * A member of the cluster.
+     *
+     * @param isLeader whether it is the leader
+     */
+    private record Member(
+            ClusterStatus.Peer peer,
+            boolean isLeader,
+            boolean draining,
+            @Nullable BuildInfo build) {}
+
+    private static final OutputFields<Member> MEMBER = OutputFields.<Member>of()
+            .with("id", OutputSchema.TEXT, member -> member.peer().id())
+            .with("name", OutputSchema.TEXT, member -> member.peer().name())
+            .with("client", OutputSchema.TEXT, member -> member.peer().client())
+            .with("cluster", OutputSchema.TEXT, member -> member.peer().cluster())
+            .with("leader", OutputSchema.FLAG, Member::isLeader)
+            .with("voting", OutputSchema.FLAG, member -> member.peer().voting())
+            .with("up", OutputSchema.FLAG, member -> member.peer().up())
+            .optional("draining", OutputSchema.FLAG, member -> member.draining() ? true : null)
+            .optional("diskStalled", OutputSchema.FLAG, member -> member.peer().diskStalled() ? true : null)
+            .with(
+                    "lastHeardMillis",
+                    OutputSchema.NUMBER,
+                    member -> millis(member.peer().lastHeard()))
+            .with(
+                    "version",
+                    OutputSchema.TEXT,
+                    member -> member.build() == null ? null : member.build().version())
+            .with(
+                    "commit",
+                    OutputSchema.TEXT,
+                    member -> member.build() == null ? null : member.build().commit());
+
+    static final OutputFields<ClusterReport> FIELDS = OutputFields.<ClusterReport>of()
+            .with("state", OutputSchema.TEXT, ClusterReport::state)
+            .with("clustered", OutputSchema.FLAG, report -> report.status().clustered())
+            .with("self", OutputSchema.TEXT, report -> report.status().self())
+            .with("leader", OutputSchema.TEXT, report -> report.status().leader())
+            .with("term", OutputSchema.NUMBER, report -> report.status().term())
+            .with(
+                    "sinceLeaderChangeMillis",
+                    OutputSchema.NUMBER,
+                    report -> millis(report.status().sinceLeaderChange()))
+            .with(
+                    "lastLeaderChange",
+                    OutputSchema.TEXT,
+                    report -> report.status().lastLeaderChange())
+            .with("commitIndex", OutputSchema.NUMBER, report -> report.status().commitIndex())
+            .with("quorum", QUORUM, report -> report)
+            .with("notice", OutputSchema.TEXT, report -> report.status().notice())
+            .optional("memory", MEMORY, report -> report.status().state())
+            .with("peers", OutputSchema.list(MEMBER), ClusterReport::members)
+            .withText(ClusterReport::text)
+            .exit(report -> report.checked() && !report.serves() ? CheckResult.EXIT_NOT_SERVING : 0);
+
+    private static @Nullable Long millis(@Nullable Duration time) {
+        return time == null ? null : time.toMillis();
+    }
+
+    private List<Member> members() {
+        return status.peers().stream()
+                .map(peer -> new Member(peer, isLeader(peer), draining.contains(peer.id()), builds.get(peer.id())))
+                .toList();
+    }
+
+    private boolean serves() {
+        return status.role() != NodeRole.NO_QUORUM && status.role() != NodeRole.JOINING;
+    }
+
+    private String text() {
+        StringBuilder text = new StringBuilder();
+        text.append("State: ").append(state()).append('\n');
+        text.append("List of peers\n");
+        for (ClusterStatus.Peer peer : status.peers()) {
+            text.append(peer.client()).append(isLeader(peer) ? " (Leader)\n" : "\n");
+        }
+        text.append("\nQuorum: ").append(quorum()).append('\n');
+        text.append("Term: ").append(status.term()).append('\n');
+        Duration since = status.sinceLeaderChange();
+        if (status.leader() == null) {
+            text.append("Leader: none known\n");
+        } else if (since != null) {
+            text.append("Leader since: ").append(DurationText.format(since)).append('\n');
+        }
+        if (status.lastLeaderChange() != null) {
+            text.append("Last leader change: ")
+                    .append(status.lastLeaderChange().truncatedTo(ChronoUnit.SECONDS))
+                    .append('\n');
+        }
+        text.append(lacksQuorum() ? "Nodes, as last known:\n" : "Nodes:\n");
+        nodes(text);
+        versions(text);
+        ReplicatedStateMemoryUsage state = status.state();
+        if (state != null) {
+            text.append("Replicated state: ").append(state.summary()).append('\n');
+            if (state.alarm()) {
+                text.append("The replicated state is nearly full: give all nodes more memory "
+                                + "(TRESTLE_JAVA_OPTS=-Xmx...) and restart ")
+                        .append("them one by one, or delete data that is not needed.\n");
+            }
+        }
+        advice(text);
+        if (status.notice() != null) {
+            text.append("Notice: ").append(status.notice()).append('\n');
+        }
+        return text.toString();
+    }
+
+    private void nodes(StringBuilder text) {
+        int width = status.peers().stream()
+                .mapToInt(peer -> peer.name().length())
+                .max()
+                .orElse(0);
+        for (ClusterStatus.Peer peer : status.peers()) {
+            text.append("  ")
+                    .append(peer.name())
+                    .append(" ".repeat(width - peer.name().length() + 2))
+                    .append(peer.id())
+                    .append("  ")
+                    .append(condition(peer))
+                    .append(peer.diskStalled() ? ", DISK STALLED" : "")
+                    .append('\n');
+        }
+    }
+
+    /** Lists the members by build, so that a cluster that is not being upgraded needs one line. */
+    private void versions(StringBuilder text) {
+        Map<String, List<String>> namesByBuild = new LinkedHashMap<>();
+        for (ClusterStatus.Peer peer : status.peers()) {
+            BuildInfo build = builds.get(peer.id());
+            namesByBuild
+                    .computeIfAbsent(build == null ? "not reported" : build.text(), first -> new ArrayList<>())
+                    .add(peer.name());
+        }
+        namesByBuild.forEach((build, names) -> text.append("Version of ")
+                .append(String.join(", ", names))
+                .append(": ")
+                .append(build)
+                .append('\n'));
+    }
+
+    private void advice(StringBuilder text) {
+        if (lacksQuorum() && status.diskStalled()) {
+            text.append("This node refuses logins.\n");
+        } else if (lacksQuorum()) {
+            text.append("This node cannot reach a majority of its cluster and refuses logins.");
+            if (status.notice() != null) {
+                // Omit the general recovery advice. The report prints status.notice() later, which gives the specific
+                // cause and remedy.
+                text.append('\n');
+                return;
+            }
+            text.append(" It recovers automatically ");
+            if (status.failureTolerance() >= 0) {
+                text.append("as soon as a leader is elected.\n");
+                return;
+            }
+            long missing = -status.failureTolerance();
+            text.append(missing == 1 ? "when one more node is" : "when " + missing + " more nodes are")
+                    .append(" up; check that the other nodes are running and that port ")
+                    .append(status.peers().stream()
+                            .findFirst()
+                            .map(peer -> peer.cluster().port())
+                            .orElse(5290))
+                    .append(" is reachable on them.\n")
+                    .append(RECOVERY_ADVICE)
+                    .append('\n');
+        } else if (!status.clustered()) {
+            text.append("This node is not in a cluster: \"xmpp cluster initialize\" creates one, ")
+                    .append("\"xmpp cluster join\" joins an existing one.\n");
+        }
+    }
+
+    private boolean lacksQuorum() {
+        return status.role() == NodeRole.NO_QUORUM;
+    }
+
+    private String state() {
+        return switch (status.role()) {
+            case LEADER -> status.clustered() ? "LEADER" : "STANDALONE";
+            case FOLLOWER -> "FOLLOWER";
+            case CANDIDATE -> "CANDIDATE";
+            case NO_QUORUM -> "NO QUORUM";
+            case JOINING -> "JOINING";
+        };
+    }
+
+    private String quorum() {
+        String up = status.votersUp() + " of " + status.voters() + " up; ";
+        if (status.failureTolerance() < 0) {
+            return up + "needs " + -status.failureTolerance() + " more";
+        }
+        return up
+                + (lacksQuorum() && !status.diskStalled()
+                        ? "no leader yet"
+                        : "may lose " + status.failureTolerance() + " more");
+    }
+
+    private boolean isLeader(ClusterStatus.Peer peer) {
+        return peer.id().equals(status.leader());
+    }
+
+    private String role(ClusterStatus.Peer peer) {
+        if (!peer.voting()) {
+            return "joining";
+        }
+        if (isLeader(peer)) {
+            return "leader";
+        }
+        if (draining.contains(peer.id())) {
+            return "draining";
+        }
+        return status.clustered() ? "follower" : "alone";
+    }
+
+    private String condition(ClusterStatus.Peer peer) {
+        Duration lastContact = peer.lastHeard();
+        if (peer.id().equals(status.self())) {
+            return (lacksQuorum() ? "no quorum" : role(peer)) + ", this node";
+        }
+        String age = lastContact == null ? "never seen" : "seen " + DurationText.format(lastContact) + " ago";
+        if (!peer.up()) {
+            return "DOWN, " + age;
+        }
+        return (lacksQuorum() ? "up, " : role(peer) + ", up, ") + age;
+    }
+}

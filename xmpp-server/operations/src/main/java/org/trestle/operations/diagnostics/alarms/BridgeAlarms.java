@@ -1,0 +1,94 @@
+package org.trestle.operations.diagnostics.alarms;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.trestle.admin.alarm.Alarm;
+import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.auth.callbridge.CallBridge;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
+import org.trestle.operations.sessions.LoginRefusalCause;
+import org.trestle.text.TerminalEscaper;
+import org.trestle.turn.journal.RejectedRequestSummary;
+import org.trestle.turn.journal.RejectedRequestTracker;
+
+/** Raises an alarm for each call bridge that this node has recently refused and that is not connected to any node. */
+public final class BridgeAlarms implements AlarmTracker.Source {
+    private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(10);
+
+    private final CallBridges callBridges;
+    private final Supplier<List<String>> domains;
+    private final ClusterSessionDirectory directory;
+    private final Supplier<List<RejectedRequestSummary<LoginRefusalCause>>> refusals;
+    private final Supplier<Instant> clock;
+    private final BridgeLoginRecoveryTracker resolvedRefusals;
+    private final UnconfiguredComponentAlarms unknownBridges = new UnconfiguredComponentAlarms();
+
+    /**
+     * @param domains the domains under which call bridges may connect
+     * @param refusals the refused logins on this node, newest first
+     */
+    public BridgeAlarms(
+            CallBridges callBridges,
+            Supplier<List<String>> domains,
+            ClusterSessionDirectory directory,
+            Supplier<List<RejectedRequestSummary<LoginRefusalCause>>> refusals,
+            BridgeLoginRecoveryTracker resolvedRefusals,
+            Supplier<Instant> clock) {
+        this.callBridges = callBridges;
+        this.domains = domains;
+        this.directory = directory;
+        this.refusals = refusals;
+        this.clock = clock;
+        this.resolvedRefusals = resolvedRefusals;
+    }
+
+    @Override
+    public List<Alarm> now() {
+        Instant since = clock.get().minus(REFUSAL_WINDOW);
+        List<RejectedRequestSummary<LoginRefusalCause>> recent = refusals.get().stream()
+                .filter(line -> line.cause().isOfComponent() && line.last().isAfter(since))
+                .toList();
+        if (recent.isEmpty()) {
+            return List.of();
+        }
+        List<Alarm> alarms = new ArrayList<>();
+        Set<String> known = new HashSet<>();
+        for (CallBridge bridge : callBridges.list()) {
+            for (String domain : domains.get()) {
+                String jid = bridge.name() + "." + domain;
+                String shown = TerminalEscaper.quoted(jid, RejectedRequestTracker.MAX_NAME_LENGTH);
+                known.add(shown);
+                if (directory.attachments(jid).isEmpty()) {
+                    recent.stream()
+                            .filter(line -> shown.equals(line.username())
+                                    && !UnconfiguredComponentAlarms.isUnknownBridge(line)
+                                    && resolvedRefusals.isUnresolved(line.last(), bridge.name(), jid))
+                            .findFirst()
+                            .ifPresent(line -> alarms.add(alarm(jid, line)));
+                }
+            }
+        }
+        List<RejectedRequestSummary<LoginRefusalCause>> unknown = recent.stream()
+                .filter(line ->
+                        !known.contains(String.valueOf(line.username())) && resolvedRefusals.isUnresolved(line.last()))
+                .toList();
+        alarms.addAll(unknownBridges.alarms(unknown, since));
+        return alarms;
+    }
+
+    private static Alarm alarm(String jid, RejectedRequestSummary<LoginRefusalCause> line) {
+        return new Alarm(
+                Alarm.BRIDGE_REFUSED,
+                jid,
+                "authenticationFailure",
+                "the call bridge " + jid + " at " + line.address() + " cannot connect: " + line.detail(),
+                "configure it with the secret that \"xmpp callbridge list --show-secrets\" shows");
+    }
+}

@@ -1,0 +1,98 @@
+package org.trestle.operations.diagnostics.alarms;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.trestle.admin.alarm.Alarm;
+import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeRole;
+
+/** Raises alarms for unreachable members, stalled disks, duplicate members and the loss of quorum. */
+public final class ClusterAlarms implements AlarmTracker.Source {
+    /**
+     * How long a member must be down before the remedy suggests removing it. A member that has been down for less time
+     * is probably restarting.
+     */
+    private static final Duration SUGGEST_REMOVAL_AFTER = Duration.ofMinutes(15);
+
+    private final Cluster cluster;
+    private final MemberStartCommandCache startCommands;
+
+    public ClusterAlarms(Cluster cluster, MemberStartCommandCache startCommands) {
+        this.startCommands = startCommands;
+        this.cluster = cluster;
+    }
+
+    @Override
+    public List<Alarm> now() {
+        ClusterStatus status = cluster.status();
+        startCommands.refresh(status.peers());
+        List<Alarm> alarms = new ArrayList<>();
+        if (status.role() == NodeRole.NO_QUORUM && !(status.diskStalled() && status.failureTolerance() >= 0)) {
+            alarms.add(new Alarm(
+                    Alarm.QUORUM_LOST,
+                    "",
+                    "serviceUnavailable",
+                    "this node has no quorum and refuses connections: " + status.votersUp() + " of " + status.voters()
+                            + " nodes are up",
+                    "start the nodes that are down, and check that their cluster port is reachable; "
+                            + "\"xmpp cluster status\" lists them and explains what to do if they are permanently "
+                            + "lost"));
+        }
+        for (ClusterStatus.Peer peer : status.peers()) {
+            if (peer.diskStalled()) {
+                alarms.add(new Alarm(
+                        Alarm.DISK_STALLED,
+                        peer.name(),
+                        "error",
+                        "a disk of the node " + peer.name() + " makes no progress"
+                                + (peer.up() ? "" : ", so the node refuses connections"),
+                        "check its storage and its kernel log; \"xmpp cluster status\" on that node names the directory,"
+                                + " and the node recovers by itself when the disk works again"));
+            } else if (!peer.up() && !peer.id().equals(status.self())) {
+                alarms.add(new Alarm(
+                        Alarm.PEER_MISSING,
+                        peer.name(),
+                        "connectFailure",
+                        "the node " + peer.name() + " (" + peer.cluster() + ") is unreachable",
+                        remedy(peer)));
+            }
+        }
+        addDuplicateMembers(status, alarms);
+        return alarms;
+    }
+
+    private String remedy(ClusterStatus.Peer peer) {
+        Duration down = peer.lastHeard();
+        boolean mayBeLost = down == null || down.compareTo(SUGGEST_REMOVAL_AFTER) > 0;
+        return "start it on " + peer.cluster().host() + ": \"" + startCommands.of(peer)
+                + "\"; if it is running, open TCP port "
+                + peer.cluster().port() + " between the nodes"
+                + (mayBeLost
+                        ? "; only if it is permanently lost, run \"xmpp cluster remove " + peer.name() + "\""
+                        : "");
+    }
+
+    /** Detects a reinstalled node that joined with its old address while its former identity is still a member. */
+    private static void addDuplicateMembers(ClusterStatus status, List<Alarm> alarms) {
+        Map<NodeAddress, ClusterStatus.Peer> byAddress = new HashMap<>();
+        for (ClusterStatus.Peer peer : status.peers()) {
+            ClusterStatus.Peer other = byAddress.putIfAbsent(peer.cluster(), peer);
+            if (other != null) {
+                ClusterStatus.Peer gone = peer.up() ? other : peer;
+                alarms.add(new Alarm(
+                        Alarm.PEER_DOUBLE,
+                        gone.id().value(),
+                        "error",
+                        peer.cluster() + " is a member twice, as " + other.id() + " and " + peer.id()
+                                + ": a node that no longer exists is counted in the quorum size",
+                        "remove the stale member: \"xmpp cluster remove " + gone.id() + "\""));
+            }
+        }
+    }
+}

@@ -1,0 +1,88 @@
+package org.trestle.operations.diagnostics.alarms;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import org.trestle.admin.alarm.Alarm;
+import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.ResourceBudget;
+
+/**
+ * Raises an alarm for each node-wide resource limit ({@link ResourceBudget}) that is nearly exhausted or has recently caused a
+ * refusal. A refusal raises the alarm at any usage level, because untrusted consumers are refused long before the limit
+ * is reached.
+ */
+public final class ResourceBudgetAlarms implements AlarmTracker.Source {
+    private static final int ALARM_PERCENT = 80;
+    private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(1);
+
+    private final String node;
+    private final MeterRegistry registry;
+    private final LongSupplier nanos;
+    private final Map<LimitedResource, Refusals> refusals = new ConcurrentHashMap<>();
+
+    /** The value of a refusal counter, and the time at which that value was first seen. */
+    private record Refusals(long count, long nanos) {}
+
+    /** @param node the name of this node */
+    public ResourceBudgetAlarms(String node, MeterRegistry registry, LongSupplier nanos) {
+        this.node = node;
+        this.registry = registry;
+        this.nanos = nanos;
+    }
+
+    @Override
+    public List<Alarm> now() {
+        List<Alarm> alarms = new ArrayList<>();
+        for (LimitedResource resource : LimitedResource.values()) {
+            long used = gauge(ResourceBudget.USED_METER, resource);
+            long limit = gauge(ResourceBudget.LIMIT_METER, resource);
+            boolean refusing = refusedRecently(resource);
+            if (refusing || (limit > 0 && used * 100.0 >= (double) limit * ALARM_PERCENT)) {
+                alarms.add(new Alarm(
+                        Alarm.BUDGET_EXHAUSTED,
+                        node + "/" + resource.id(),
+                        "error",
+                        node + ": the budget for " + resource.description()
+                                + (refusing ? " has refused requests in the last minute" : " is nearly full") + " ("
+                                + resource.id() + ": " + amount(resource, used) + " of " + amount(resource, limit)
+                                + " in use)",
+                        resource.remedy()));
+            }
+        }
+        return alarms;
+    }
+
+    private boolean refusedRecently(LimitedResource resource) {
+        Counter counter = registry.find(ResourceBudget.REFUSED_METER)
+                .tag(ResourceBudget.TAG, resource.id())
+                .counter();
+        long count = counter == null ? 0 : (long) counter.count();
+        if (count == 0) {
+            return false;
+        }
+        long now = nanos.getAsLong();
+        Refusals latest = refusals.merge(
+                resource, new Refusals(count, now), (known, seen) -> seen.count() > known.count() ? seen : known);
+        return now - latest.nanos() < REFUSAL_WINDOW.toNanos();
+    }
+
+    private long gauge(String name, LimitedResource resource) {
+        Gauge gauge = registry.find(name).tag(ResourceBudget.TAG, resource.id()).gauge();
+        return gauge == null ? 0 : (long) gauge.value();
+    }
+
+    private static String amount(LimitedResource resource, long amount) {
+        return resource.unit() == LimitedResource.Unit.BYTES
+                ? ReplicatedStateMemoryUsage.mebibytes(amount)
+                : Long.toString(amount);
+    }
+}

@@ -1,0 +1,83 @@
+package org.trestle.operations.diagnostics.alarms.notify;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.Locale;
+import org.trestle.admin.alarm.Alarm;
+import org.trestle.text.TerminalEscaper;
+
+/**
+ * A notification about an alarm.
+ *
+ * @param node the name of the sending node
+ * @param suppressed the number of earlier notifications that the rate limit suppressed
+ */
+record AlarmNotification(Event event, String id, Alarm alarm, String node, Instant at, int suppressed) {
+    private static final JsonFactory JSON = new JsonFactory();
+    private static final int MAX_SUBJECT_CHARS = 150;
+
+    enum Event {
+        BEGAN("ALARM: "),
+        ENDED("Over: "),
+        TEST("Test: ");
+
+        private final String word;
+
+        Event(String word) {
+            this.word = word;
+        }
+    }
+
+    static AlarmNotification test(String node, Instant at) {
+        Alarm none = new Alarm(
+                "test", "", "none", "this is a test of the cluster's alarm notifications", "no action is needed");
+        return new AlarmNotification(Event.TEST, "test", none, node, at, 0);
+    }
+
+    /** Returns the subject, which is a single line regardless of the alarm's content. */
+    String subject() {
+        String description = TerminalEscaper.of(alarm.description());
+        return "[Trestle] " + event.word
+                + (description.length() > MAX_SUBJECT_CHARS
+                        ? description.substring(0, MAX_SUBJECT_CHARS) + "…"
+                        : description);
+    }
+
+    String text() {
+        return TerminalEscaper.of(alarm.description()) + "\n\n"
+                + (event == Event.BEGAN ? "To do: " + TerminalEscaper.of(alarm.remedy()) + "\n\n" : "") + at
+                + ", reported by "
+                + node + "\n"
+                + (suppressed == 0
+                        ? ""
+                        : suppressed
+                                + " more notifications were suppressed in the last hour; \"xmpp alarms\" shows all "
+                                + "active alarms\n");
+    }
+
+    byte[] json() {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (JsonGenerator json = JSON.createGenerator(bytes)) {
+            json.writeStartObject();
+            json.writeStringField("event", event.name().toLowerCase(Locale.ROOT));
+            json.writeStringField("id", id);
+            json.writeStringField("type", alarm.type());
+            json.writeStringField("about", alarm.about());
+            json.writeStringField("failureReason", alarm.reason());
+            json.writeStringField("words", alarm.description());
+            json.writeStringField("cure", alarm.remedy());
+            json.writeStringField("text", subject()); // Chat services display the "text" field as the message.
+            json.writeStringField("node", node);
+            json.writeStringField("at", at.toString());
+            json.writeNumberField("heldBack", suppressed);
+            json.writeEndObject();
+        } catch (IOException inMemory) {
+            throw new UncheckedIOException(inMemory);
+        }
+        return bytes.toByteArray();
+    }
+}

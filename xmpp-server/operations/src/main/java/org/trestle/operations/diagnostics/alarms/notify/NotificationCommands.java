@@ -1,0 +1,74 @@
+package org.trestle.operations.diagnostics.alarms.notify;
+
+import java.util.List;
+import org.trestle.operations.diagnostics.alarms.notify.AlarmNotifier.TestResult;
+import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.OutputFields;
+import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.text.TerminalEscaper;
+
+/** The {@code xmpp alarms test} command. */
+public final class NotificationCommands implements Subsystem {
+    private static final OutputFields<TestResult> ANSWER = OutputFields.<TestResult>of()
+            .with("way", OutputSchema.TEXT, TestResult::channel)
+            .with("works", OutputSchema.FLAG, TestResult::works)
+            .with("answer", OutputSchema.TEXT, TestResult::response);
+
+    private static final OutputFields<List<TestResult>> ANSWERS = OutputFields.lines(
+                    "ways",
+                    ANSWER,
+                    answer -> (answer.works() ? "SUCCESS: " : "FAILURE: ")
+                            + answer.channel()
+                            + (answer.works() ? " accepted the message: " : " did not accept the message: ")
+                            + TerminalEscaper.of(answer.response()),
+                    "")
+            .exit(answers -> answers.stream().allMatch(TestResult::works) ? 0 : 1);
+
+    private final AlarmNotifier out;
+
+    public NotificationCommands(AlarmNotifier out) {
+        this.out = out;
+    }
+
+    @Override
+    public String name() {
+        return "alarms out";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<NotificationCommands, ?>> definitions() {
+        return List.of(CommandDefinition.change(
+                "xmpp alarms test",
+                "",
+                "sends a test alarm by mail and to the webhook, and shows the responses",
+                ANSWERS,
+                (commands, request) -> commands.test()));
+    }
+
+    private List<TestResult> test() throws ConsoleException {
+        List<TestResult> answers = out.test();
+        if (answers.isEmpty()) {
+            throw new ConsoleException(
+                    "this node has no destination for alarm notifications; set trestle.alarms.mail or "
+                            + "trestle.alarms.webhook in its configuration and restart it");
+        }
+        return answers;
+    }
+
+    @Override
+    public void start() {
+        out.begin();
+    }
+
+    @Override
+    public void close() {
+        out.close();
+    }
+}

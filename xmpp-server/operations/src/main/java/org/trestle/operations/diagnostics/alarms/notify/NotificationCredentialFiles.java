@@ -1,0 +1,61 @@
+package org.trestle.operations.diagnostics.alarms.notify;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import org.trestle.net.RemoteServerTrustManager;
+import org.trestle.runtime.console.SecretFileParser;
+import org.trestle.runtime.shell.ConsoleException;
+
+/**
+ * Reads the files named by the {@code trestle.alarms} options. They are read for each notification, so changes take
+ * effect immediately.
+ */
+final class NotificationCredentialFiles {
+    private NotificationCredentialFiles() {}
+
+    static String secret(Path file, String subject) throws IOException {
+        try {
+            return SecretFileParser.of(read(file), subject, file.toString());
+        } catch (ConsoleException unusable) {
+            throw new IOException(unusable.getMessage(), unusable);
+        }
+    }
+
+    /**
+     * Creates the TLS context that verifies the mail or webhook server.
+     *
+     * @param file the CA certificates, or null for the host's trust store
+     */
+    static SSLContext trust(@Nullable Path file, String option) throws IOException {
+        String remedy = "put the certificate of that certificate authority in a file and set " + option;
+        if (file == null) {
+            return RemoteServerTrustManager.context(null, remedy);
+        }
+        String pem = new String(read(file), StandardCharsets.US_ASCII);
+        try {
+            if (!RemoteServerTrustManager.certificates(pem).isEmpty()) {
+                return RemoteServerTrustManager.context(pem, remedy);
+            }
+        } catch (CertificateException unreadable) {
+            throw new IOException(file + " contains no PEM certificates: " + unreadable.getMessage(), unreadable);
+        }
+        throw new IOException(file + " contains no PEM certificates");
+    }
+
+    private static byte[] read(Path file) throws IOException {
+        try {
+            return Files.readAllBytes(file);
+        } catch (NoSuchFileException missing) {
+            throw new IOException("there is no file " + file, missing);
+        } catch (AccessDeniedException denied) {
+            throw new IOException("the user " + System.getProperty("user.name") + " may not read " + file, denied);
+        }
+    }
+}

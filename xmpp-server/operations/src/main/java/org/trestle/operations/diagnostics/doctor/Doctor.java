@@ -1,0 +1,121 @@
+package org.trestle.operations.diagnostics.doctor;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.DiagnosticFinding;
+import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.shell.ConsoleException;
+
+/**
+ * The command {@code xmpp doctor}. It runs the diagnostic checks of all subsystems in parallel, with a timeout that
+ * suits interactive use.
+ */
+public final class Doctor implements Subsystem {
+    private static final Logger log = LoggerFactory.getLogger(Doctor.class);
+    private static final Duration TIMEOUT = Duration.ofMillis(4500);
+
+    private static final int THREADS = 16;
+
+    private final List<Subsystem> parts;
+    private final Duration timeout;
+    private final ThreadPoolExecutor threads;
+
+    /** @param parts the subsystems to check */
+    public Doctor(List<Subsystem> parts) {
+        this(parts, TIMEOUT);
+    }
+
+    Doctor(List<Subsystem> parts, Duration timeout) {
+        this.timeout = timeout;
+        this.parts = List.copyOf(parts);
+        // Size the queue for two concurrent runs of "xmpp doctor", each with one task per subsystem.
+        ArrayBlockingQueue<Runnable> waiting = new ArrayBlockingQueue<>(2 * this.parts.size());
+        threads = new ThreadPoolExecutor(THREADS, THREADS, 10, TimeUnit.SECONDS, waiting, task -> {
+            Thread made = new Thread(task, "doctor");
+            made.setDaemon(true);
+            return made;
+        });
+        threads.allowCoreThreadTimeOut(true);
+    }
+
+    @Override
+    public String name() {
+        return "doctor";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<Doctor, ?>> definitions() {
+        return List.of(CommandDefinition.readOnly(
+                "xmpp doctor",
+                "[--strict]",
+                "checks that users, call bridges and media can connect, and names causes and remedies; with --strict, the exit code is 2 if a check is not verified",
+                DoctorReport.FIELDS,
+                (doctor, request) -> doctor.diagnose(request.has("--strict"))));
+    }
+
+    /** Runs the checks. Blocks for at most a few seconds. */
+    DoctorReport diagnose(boolean strict) throws ConsoleException {
+        long end = System.nanoTime() + timeout.toNanos();
+        Map<Subsystem, Future<List<DiagnosticFinding>>> checks = new LinkedHashMap<>();
+        try {
+            parts.forEach(part -> checks.put(part, threads.submit(part::findings)));
+        } catch (RejectedExecutionException busy) {
+            checks.values().forEach(check -> check.cancel(true));
+            throw new ConsoleException(
+                    ErrorCategory.BUSY, "other doctor commands are running; try again in a few seconds", busy);
+        }
+        List<DiagnosticFinding> findings = new ArrayList<>();
+        checks.forEach((part, check) -> {
+            try {
+                findings.addAll(check.get(Math.max(0, end - System.nanoTime()), TimeUnit.NANOSECONDS));
+            } catch (TimeoutException late) {
+                check.cancel(true);
+                findings.add(incomplete(part, "the check timed out"));
+            } catch (ExecutionException failed) {
+                log.warn("the check of {} failed", part.name(), failed);
+                findings.add(incomplete(part, FailureCauses.describe(FailureCauses.cause(failed))));
+            } catch (InterruptedException stopping) {
+                Thread.currentThread().interrupt();
+                findings.add(incomplete(part, "this node is stopping"));
+            }
+        });
+        return new DoctorReport(findings, strict);
+    }
+
+    /**
+     * Returns the finding for a check that did not finish. The check might have found an outage, so the server
+     * functions that it covers are reported as not verified.
+     */
+    private static DiagnosticFinding incomplete(Subsystem part, String reason) {
+        return DiagnosticFinding.notVerified(
+                DiagnosticFinding.Layer.MACHINE,
+                part.diagnosedFunctions(),
+                part.name() + ": " + reason,
+                "run \"xmpp doctor\" again");
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

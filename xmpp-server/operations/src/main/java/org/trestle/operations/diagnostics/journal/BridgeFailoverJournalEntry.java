@@ -1,0 +1,57 @@
+package org.trestle.operations.diagnostics.journal;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A journal entry which records that a call bridge's active connection moved to another node, or was lost.
+ *
+ * @param change an ID for this event that is the same on all nodes; it consists of the Raft log indexes at which the
+ *     old and the new connection were registered
+ * @param to the new node, or null if the call bridge has no connection left
+ * @param outage how long the call bridge had no connection
+ */
+record BridgeFailoverJournalEntry(
+        String jid,
+        String change,
+        Instant at,
+        String from,
+        @Nullable String to,
+        @Nullable Duration outage) implements JournalEntry {
+    static final String KIND = "bridge";
+
+    @Override
+    public String key() {
+        return KIND + " " + jid + " " + change;
+    }
+
+    @Override
+    public JournalEntry merge(JournalEntry other) {
+        return other.at().isBefore(at) ? other : this;
+    }
+
+    /**
+     * Returns whether this entry is the reconnection that ended a call bridge's outage. {@code lost} is the entry for
+     * the start of that outage.
+     */
+    boolean follows(BridgeFailoverJournalEntry lost) {
+        return to != null && jid.equals(lost.jid) && change.startsWith(lost.change);
+    }
+
+    @Override
+    public List<String> row() {
+        return List.of(KIND, jid, change, at.toString(), from, JournalEntry.text(to), JournalEntry.text(outage));
+    }
+
+    static BridgeFailoverJournalEntry of(List<String> row) {
+        return new BridgeFailoverJournalEntry(
+                row.get(1),
+                row.get(2),
+                Instant.parse(row.get(3)),
+                row.get(4),
+                JournalEntry.name(row.get(5)),
+                JournalEntry.millis(row.get(6)));
+    }
+}

@@ -1,0 +1,207 @@
+package org.trestle.operations.diagnostics.journal;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.NodeDownReason;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.cluster.time.Timers;
+import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
+
+/**
+ * Keeps this node's journal of cluster events in a file, and merges the journals of the other nodes on request.
+ * Thread-safe.
+ */
+public final class Journal implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(Journal.class);
+    private static final String SUBJECT = "journal";
+
+    /** Events come in bursts, so writes are delayed by this long and batched. */
+    private static final Duration WRITE_DELAY = Duration.ofSeconds(1);
+
+    /**
+     * How often the journal file's modification time is updated. After a power failure, that timestamp tells the node
+     * when it went down, to within this interval.
+     */
+    private static final Duration MARK_INTERVAL = Duration.ofSeconds(10);
+
+    private final Path file;
+    private final BackgroundTaskHealth writes;
+    private final Cluster cluster;
+    private final Timers timers;
+    private final Executor files;
+    private final ClusterQuery query;
+    private final JournalStore store = new JournalStore();
+    private final JournalRecorder recorder;
+    private final AtomicBoolean waiting = new AtomicBoolean();
+    private final List<ListenerRegistration> subscriptions = new ArrayList<>();
+    private volatile boolean closed;
+    private volatile boolean writeFailed;
+
+    /**
+     * The merged entries of all nodes.
+     *
+     * @param silent the names of the nodes that did not respond
+     */
+    record Collected(List<JournalEntry> entries, List<String> silent) {}
+
+    /**
+     * @param names maps a node ID to the name that operators know
+     * @param files runs file operations, one at a time
+     */
+    public Journal(
+            Path data,
+            Cluster cluster,
+            Function<NodeId, String> names,
+            Timers timers,
+            Executor files,
+            MeterRegistry registry) {
+        this.writes = new BackgroundTaskHealth("journal", registry);
+        this.file = data.resolve("journal");
+        this.cluster = cluster;
+        this.timers = timers;
+        this.files = files;
+        this.query = new ClusterQuery(cluster);
+        this.recorder = new JournalRecorder(cluster, names, timers, this::append);
+        query.register(SUBJECT, store::rows);
+        read();
+        subscriptions.add(cluster.observe(recorder));
+        subscriptions.add(cluster.directory().listen(recorder));
+        recorder.begin();
+    }
+
+    void begin() {
+        subscriptions.add(cluster.onServing(now -> {
+            // Discard the local journal if this node has just joined a cluster, which is the case if it has peers and
+            // its ID is not in the journal. The cluster's entries are fetched below. A node that is alone keeps its
+            // journal.
+            if (now && !store.knows(cluster.self()) && cluster.status().peers().size() > 1) {
+                store.clear();
+            }
+            recorder.serving(now);
+            if (now) {
+                collect(); // Fetch from the other nodes the events that this node missed.
+            }
+        }));
+        mark();
+    }
+
+    private void read() {
+        try {
+            if (!Files.exists(file)) {
+                return;
+            }
+            Instant last = Files.getLastModifiedTime(file).toInstant();
+            store.add(StringRowJsonCodec.decode(Files.readAllBytes(file)));
+            String self = cluster.self().value();
+            for (JournalEntry entry : store.all()) {
+                if (entry instanceof NodeUptimeJournalEntry run && run.node().equals(self) && run.to() == null) {
+                    store.add(new NodeUptimeJournalEntry(
+                            self, run.name(), run.epoch(), run.from(), last, NodeDownReason.KILLED));
+                }
+            }
+        } catch (IOException | RuntimeException unreadable) {
+            log.warn("cannot read the journal in {}; starting an empty one: {}", file, unreadable.toString());
+        }
+    }
+
+    private void append(JournalEntry entry) {
+        if (store.add(entry)) {
+            writeSoon();
+        }
+    }
+
+    private void writeSoon() {
+        if (!closed && waiting.compareAndSet(false, true)) {
+            timers.after(
+                    WRITE_DELAY,
+                    () -> files.execute(() -> {
+                        waiting.set(false);
+                        if (!closed) {
+                            write();
+                        }
+                    }));
+        }
+    }
+
+    private void write() {
+        try {
+            DurableFiles.write(file, StringRowJsonCodec.encode(store.rows()));
+            writeFailed = false;
+            writes.succeeded();
+        } catch (IOException unwritable) {
+            writeFailed = true;
+            writes.failed(unwritable);
+        }
+    }
+
+    /** Updates the journal file's modification time, so that after a crash it shows when this node was last alive. */
+    private void mark() {
+        if (closed) {
+            return;
+        }
+        if (writeFailed) {
+            writeSoon();
+        }
+        files.execute(() -> {
+            try {
+                if (!closed && Files.exists(file)) {
+                    Files.setLastModifiedTime(file, FileTime.from(timers.now()));
+                }
+            } catch (IOException unwritable) {
+                log.debug("cannot update the modification time of the journal", unwritable);
+            }
+        });
+        timers.after(MARK_INTERVAL, this::mark);
+    }
+
+    Instant now() {
+        return timers.now();
+    }
+
+    /** Returns whether this node knows of a leader. */
+    boolean hasLeader() {
+        return cluster.status().leader() != null;
+    }
+
+    /**
+     * Collects the journal entries of all nodes. The entries are also stored locally, so that they survive the loss of
+     * the other nodes.
+     */
+    CompletionStage<Collected> collect() {
+        return query.query(SUBJECT).thenApply(answers -> {
+            for (List<List<String>> rows : answers.rows().values()) {
+                if (store.add(rows)) {
+                    writeSoon();
+                }
+            }
+            return new Collected(store.all(), answers.unresponsive());
+        });
+    }
+
+    /** Blocks until the journal is on disk. */
+    @Override
+    public void close() {
+        subscriptions.forEach(ListenerRegistration::close);
+        recorder.stopping();
+        closed = true;
+        write();
+    }
+}

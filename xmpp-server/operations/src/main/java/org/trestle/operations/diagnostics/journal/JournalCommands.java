@@ -1,0 +1,98 @@
+package org.trestle.operations.diagnostics.journal;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.console.TimeArgument;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** The commands {@code xmpp cluster journal} and {@code xmpp cluster elections}. */
+public final class JournalCommands implements Subsystem {
+    /** The timeout of the commands, which is longer than the timeout for the response of a single node. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private static final int DEFAULT_LIMIT = 10;
+    private static final int MAX_ELECTIONS = 200;
+
+    private final Journal journal;
+
+    public JournalCommands(Journal journal) {
+        this.journal = journal;
+    }
+
+    @Override
+    public String name() {
+        return "journal";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<JournalCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.readOnly(
+                        "xmpp cluster journal",
+                        "[--since TIME] [--limit COUNT]",
+                        "shows the history of leaders, lost nodes and call bridge failovers",
+                        JournalReport.HISTORY,
+                        JournalCommands::history),
+                CommandDefinition.readOnly(
+                        "xmpp cluster elections",
+                        "",
+                        "shows the leader elections, the latest first",
+                        JournalReport.ELECTIONS,
+                        (commands, request) -> commands.elections()));
+    }
+
+    private JournalReport.History history(ConsoleRequest request) throws ConsoleException {
+        String since = request.option("--since");
+        String limit = request.option("--limit");
+        Instant from = since == null ? Instant.MIN : TimeArgument.parseInstant(since, journal.now());
+        int max = limit != null ? number(limit) : since != null ? JournalStore.MAX_ENTRIES : DEFAULT_LIMIT;
+        Journal.Collected collected = Await.done(journal.collect(), TIMEOUT);
+        return new JournalReport.History(
+                new Timeline(collected.entries()).summaries(from, max), journal.hasLeader(), collected.silent());
+    }
+
+    private static int number(String text) throws ConsoleException {
+        try {
+            int number = Integer.parseInt(text);
+            if (number > 0 && number <= JournalStore.MAX_ENTRIES) {
+                return number;
+            }
+        } catch (NumberFormatException notANumber) {
+            throw new ConsoleException(
+                    "\"" + text + "\" is not a number; --limit takes 1 to " + JournalStore.MAX_ENTRIES, notANumber);
+        }
+        throw new ConsoleException("--limit takes 1 to " + JournalStore.MAX_ENTRIES + ", not " + text);
+    }
+
+    private List<LeaderElectionJournalEntry> elections() throws ConsoleException {
+        List<LeaderElectionJournalEntry> terms =
+                new ArrayList<>(Await.done(journal.collect(), TIMEOUT).entries().stream()
+                        .filter(LeaderElectionJournalEntry.class::isInstance)
+                        .map(LeaderElectionJournalEntry.class::cast)
+                        .toList());
+        Collections.reverse(terms);
+        return terms.stream().limit(MAX_ELECTIONS).toList();
+    }
+
+    @Override
+    public void start() {
+        journal.begin();
+    }
+
+    @Override
+    public void close() {
+        journal.close();
+    }
+}

@@ -1,0 +1,154 @@
+package org.trestle.operations.diagnostics.journal;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterListener;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.cluster.api.NodeDownReason;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.ObservedLeaderChange;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * Records the cluster events that this node observes. Events are recorded only while the node is serving clients. After
+ * a start or a partition, the node first replays many old events, whose real times it does not know.
+ */
+final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.Listener {
+    private final Cluster cluster;
+    private final Function<NodeId, String> names;
+    private final Timers timers;
+    private final Consumer<JournalEntry> journal;
+    private final Map<String, BridgeLocation> locations = new ConcurrentHashMap<>();
+    private volatile @Nullable NodeUptimeJournalEntry own;
+    private volatile boolean started;
+
+    /**
+     * The node that has, or last had, a call bridge's active connection.
+     *
+     * @param gone the time at which the call bridge lost its last connection, or null while it is connected
+     * @param lost whether the call bridge was disconnected because that node went down
+     */
+    private record BridgeLocation(
+            ComponentConnectionEntry connection,
+            String node,
+            @Nullable Instant gone,
+            boolean lost) {}
+
+    JournalRecorder(Cluster cluster, Function<NodeId, String> names, Timers timers, Consumer<JournalEntry> journal) {
+        this.cluster = cluster;
+        this.names = names;
+        this.timers = timers;
+        this.journal = journal;
+    }
+
+    @Override
+    public void elected(ObservedLeaderChange election) {
+        NodeId before = election.before();
+        ObservedLeaderChange.StepDownReason stepDownReason = election.stepDownReason();
+        journal.accept(new LeaderElectionJournalEntry(
+                election.term(),
+                election.leader().value(),
+                names.apply(election.leader()),
+                election.at(),
+                before == null ? null : names.apply(before),
+                election.gap(),
+                stepDownReason == null ? null : StepDownOrOutageReason.of(stepDownReason)));
+    }
+
+    @Override
+    public void nodeUp(NodeId node, String name, long epoch) {
+        NodeUptimeJournalEntry run = new NodeUptimeJournalEntry(node.value(), name, epoch, timers.now(), null, null);
+        if (node.equals(cluster.self())) {
+            // Save the entry for this node's own start, so that serving(true) can add it to the journal. It cannot be
+            // added now, because events are recorded only once the node is serving clients.
+            own = run;
+        }
+        if (started && cluster.serving()) {
+            journal.accept(run);
+        }
+    }
+
+    /**
+     * Starts recording events in the journal. The listener callbacks that arrive before this call only describe the
+     * cluster's initial state, so they are not recorded.
+     */
+    void begin() {
+        started = true;
+    }
+
+    void serving(boolean now) {
+        NodeUptimeJournalEntry run = own;
+        if (now && run != null) {
+            journal.accept(run);
+        }
+    }
+
+    /** Records that this node is shutting down gracefully. */
+    void stopping() {
+        NodeUptimeJournalEntry run = own;
+        if (run != null && cluster.serving()) {
+            journal.accept(new NodeUptimeJournalEntry(
+                    run.node(), run.name(), run.epoch(), run.from(), timers.now(), NodeDownReason.STOPPED));
+        }
+    }
+
+    @Override
+    public void nodeDown(NodeId node, String name, long epoch, NodeDownReason reason, Duration ago) {
+        if (cluster.serving() || node.equals(cluster.self())) {
+            journal.accept(new NodeUptimeJournalEntry(
+                    node.value(), name, epoch, null, timers.now().minus(ago), reason));
+        }
+    }
+
+    @Override
+    public void attached(ComponentConnectionEntry attachment) {
+        updateLocation(attachment.domain(), false);
+    }
+
+    @Override
+    public void detached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
+        updateLocation(attachment.domain(), cause == ClusterSessionDirectory.Cause.NODE_LOST);
+    }
+
+    private void updateLocation(String jid, boolean lost) {
+        ComponentConnectionEntry now = cluster.directory().active(jid);
+        BridgeLocation before = locations.get(jid);
+        if (now == null) {
+            if (before != null && before.gone() == null) {
+                locations.put(jid, new BridgeLocation(before.connection(), before.node(), timers.now(), lost));
+                if (lost) {
+                    recordMove(jid, before, null);
+                }
+            }
+        } else if (before == null || before.connection().index() != now.index()) {
+            BridgeLocation place = new BridgeLocation(now, names.apply(now.node()), null, false);
+            locations.put(jid, place);
+            if (before != null && (before.lost() || !before.connection().node().equals(now.node()))) {
+                recordMove(jid, before, place);
+            }
+        }
+    }
+
+    private void recordMove(String jid, BridgeLocation before, @Nullable BridgeLocation after) {
+        if (!cluster.serving()) {
+            return;
+        }
+        Instant now = timers.now();
+        Instant gone = before.gone();
+        journal.accept(new BridgeFailoverJournalEntry(
+                jid,
+                before.connection().index() + ">"
+                        + (after == null ? "" : after.connection().index()),
+                now,
+                before.node(),
+                after == null ? null : after.node(),
+                after == null || gone == null ? null : Duration.between(gone, now)));
+    }
+}

@@ -1,0 +1,68 @@
+package org.trestle.operations.diagnostics.metrics;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Renders the metrics on a dedicated thread, because some of them are read from files. All requests that arrive while a
+ * scrape is queued receive the result of that scrape, so at most one is queued. Thread-safe.
+ */
+public final class MetricsScraper implements AutoCloseable {
+    private static final long IDLE_THREAD_SECONDS = 120;
+
+    private final PrometheusMeterRegistry registry;
+    private final List<Source> sources;
+    private final ThreadPoolExecutor thread =
+            new ThreadPoolExecutor(1, 1, IDLE_THREAD_SECONDS, TimeUnit.SECONDS, new ArrayBlockingQueue<>(1), task -> {
+                Thread scraping = new Thread(task, "metrics");
+                scraping.setDaemon(true);
+                return scraping;
+            });
+    private final Object lock = new Object();
+    private @Nullable CompletableFuture<String> queued;
+
+    /**
+     * A source of metrics that are computed only when they are scraped, so that they cost nothing on a node that is not
+     * monitored.
+     */
+    @FunctionalInterface
+    public interface Source {
+        /** Registers or updates the meters. Runs on the scraper's thread before each scrape, and may block. */
+        void update();
+    }
+
+    public MetricsScraper(PrometheusMeterRegistry registry, List<Source> sources) {
+        this.registry = registry;
+        this.sources = List.copyOf(sources);
+        thread.allowCoreThreadTimeOut(true);
+    }
+
+    /** Returns all metrics in the Prometheus text format. */
+    public CompletionStage<String> scrape() {
+        synchronized (lock) {
+            if (queued == null) {
+                queued = CompletableFuture.supplyAsync(this::render, thread);
+            }
+            return queued.minimalCompletionStage();
+        }
+    }
+
+    private String render() {
+        synchronized (lock) {
+            queued = null;
+        }
+        sources.forEach(Source::update);
+        return registry.scrape();
+    }
+
+    @Override
+    public void close() {
+        thread.shutdown();
+    }
+}

@@ -1,0 +1,39 @@
+package org.trestle.operations.diagnostics.reachability;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.trestle.admin.web.body.JsonResponses;
+import org.trestle.admin.web.body.JsonRoute;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.operations.diagnostics.outside.CallJoinPageHostCheck;
+
+/**
+ * Serves a token that identifies this node, with which diagnostics verify that a host name leads to this cluster. The
+ * token changes when the node joins a cluster.
+ */
+record ClusterIdentityRoute(Supplier<String> identity) implements JsonRoute {
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+    }
+
+    @Override
+    public boolean serves(String path) {
+        return path.equals(CallJoinPageHostCheck.IDENTITY_PATH);
+    }
+
+    @Override
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
+        return HttpRoute.now(
+                request.method().equals("GET")
+                        ? JsonResponses.of(
+                                HttpResponseStatus.OK, json -> json.writeStringField("identity", identity.get()))
+                        : JsonResponses.wrongMethod(request.method(), "GET"));
+    }
+}

@@ -1,0 +1,197 @@
+package org.trestle.operations.diagnostics.reachability;
+
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.BoundedMap;
+import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
+import org.trestle.operations.diagnostics.outside.OutsideReport;
+import org.trestle.operations.diagnostics.outside.ProbeTargetsAndCredentials;
+import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.DurationText;
+import org.trestle.runtime.pki.Certificates;
+import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.shell.ConsoleException;
+
+/**
+ * Stores the reachability reports that this node has received, and the tokens that authorize a probe to submit them. It
+ * also collects the reports and observed traffic of all nodes. Thread-safe.
+ */
+public final class ReachabilityReportStore {
+    static final Duration TICKET_LIFETIME = Duration.ofHours(1);
+
+    private static final String EVIDENCE = "reachability.evidence";
+    private static final String TOKEN = "reachability.token";
+    static final Duration QUERY_TIMEOUT = Duration.ofSeconds(4);
+    private static final int MAX_TOKENS = 32;
+
+    private final Dependencies parts;
+    private final ClusterQuery query;
+    private final Map<ReceivedProbeReport.Reporter, StoredReport> reports = new ConcurrentHashMap<>();
+
+    /**
+     * The tokens that currently authorize a probe to submit a report. Maps each token's hash to its time of issue,
+     * oldest first. Guarded by its own monitor.
+     */
+    private final Map<String, Long> tokens = BoundedMap.fifo(MAX_TOKENS);
+
+    private record StoredReport(OutsideReport report, long finishedNanos) {}
+
+    /** The reachability evidence of all nodes that answered. {@code silent} names the nodes that did not answer. */
+    record ClusterEvidence(List<NodeReachabilityObservations> nodes, List<String> silent) {}
+
+    /**
+     * The dependencies of the reachability checks.
+     *
+     * @param publicName the name at which outside clients reach this node; null if none is configured
+     * @param certificate supplies this node's certificate chain
+     * @param relays supplies the cluster's relays
+     * @param domains supplies the XMPP domains, with the primary one first
+     * @param joinNames supplies the names, with optional ports, at which guests open the join page
+     * @param nanos a monotonic clock
+     */
+    public record Dependencies(
+            Cluster cluster,
+            NodeConfig node,
+            @Nullable String publicName,
+            ReachabilityConfig config,
+            ExternalTrafficTracker traffic,
+            Supplier<List<X509Certificate>> certificate,
+            Supplier<List<KnownRelay>> relays,
+            Supplier<List<String>> domains,
+            Supplier<List<String>> joinNames,
+            LongSupplier nanos,
+            Supplier<Instant> clock) {}
+
+    public ReachabilityReportStore(Dependencies parts) {
+        this.parts = parts;
+        this.query = new ClusterQuery(parts.cluster());
+        query.register(EVIDENCE, () -> local().rows());
+        query.register(TOKEN, hash -> {
+            addToken(hash);
+            return CompletableFuture.completedFuture(List.of());
+        });
+    }
+
+    Dependencies parts() {
+        return parts;
+    }
+
+    /** Returns the token by which a probe verifies that a DNS name reaches this node. The token reveals nothing about the node. */
+    static String identity(NodeId node) {
+        return sha256("trestle identity " + node.value()).substring(0, 24);
+    }
+
+    private NodeReachabilityObservations local() {
+        String relayHost = parts.relays().get().stream()
+                .filter(known -> known.relay().node().equals(parts.cluster().self()))
+                .map(known -> known.relay().host())
+                .findFirst()
+                .orElse("");
+        NodeAddress client = parts.node().node().client();
+        boolean isBehindNat = parts.config().inside().contains(client.host()) && !relayHost.isEmpty();
+        String host = Objects.requireNonNullElse(parts.publicName(), isBehindNat ? relayHost : client.host());
+        NodeConfig.Listen listen = parts.node().listen();
+        long now = parts.nanos().getAsLong();
+        List<ReceivedProbeReport> recent = new ArrayList<>();
+        reports.forEach((reporter, stored) -> recent.add(
+                new ReceivedProbeReport(reporter, stored.report(), Duration.ofNanos(now - stored.finishedNanos()))));
+        recent.removeIf(received -> received.age().compareTo(parts.config().lifetime()) > 0);
+        return new NodeReachabilityObservations(
+                "",
+                new ProbeTargetsAndCredentials.NodeEndpoints(
+                        host,
+                        client.port(),
+                        Stream.of(listen.shared(), listen.web())
+                                .filter(port -> port != 0)
+                                .toList(),
+                        identity(parts.cluster().self()),
+                        Certificates.fingerprint(parts.certificate().get().get(0))),
+                relayHost,
+                parts.traffic().recent(),
+                recent);
+    }
+
+    /**
+     * Collects the observed traffic and the probe reports from all nodes. Blocks until every node has answered or timed
+     * out.
+     */
+    ClusterEvidence collect() throws ConsoleException {
+        ClusterQuery.Replies replies = Await.done(query.query(EVIDENCE), QUERY_TIMEOUT);
+        List<NodeReachabilityObservations> nodes = new ArrayList<>();
+        for (Map.Entry<String, List<List<String>>> reply : replies.rows().entrySet()) {
+            nodes.add(NodeReachabilityObservations.of(reply.getKey(), reply.getValue()));
+        }
+        return new ClusterEvidence(nodes, replies.unresponsive());
+    }
+
+    /**
+     * Stores the report of a reachability test.
+     *
+     * @param age the time since the test ended
+     * @throws ConsoleException if the test was not run from outside the firewall, or is too old
+     */
+    void accept(ReceivedProbeReport.Reporter reporter, OutsideReport report, Duration age) throws ConsoleException {
+        InetAddress from = NetUtil.createInetAddressFromIpAddressString(report.from());
+        if (from != null && !parts.traffic().isOutside(from)) {
+            throw new ConsoleException("the check ran at " + report.from() + ", which is inside the site "
+                    + "(trestle.doctor.inside-networks); run it on a machine outside the firewall");
+        }
+        if (age.compareTo(parts.config().lifetime()) > 0) {
+            throw new ConsoleException("the report is " + DurationText.format(age)
+                    + " old (trestle.doctor.evidence-lifetime); run the probe again");
+        }
+        reports.put(reporter, new StoredReport(report, parts.nanos().getAsLong() - age.toNanos()));
+    }
+
+    /**
+     * Tells all reachable nodes to accept probe reports that carry this token. Blocks until every node has answered or
+     * timed out.
+     */
+    void announceToken(String token) throws ConsoleException {
+        Await.done(query.query(TOKEN, sha256(token)), QUERY_TIMEOUT);
+    }
+
+    private void addToken(String hash) {
+        synchronized (tokens) {
+            tokens.put(hash, parts.nanos().getAsLong());
+        }
+    }
+
+    boolean isValidToken(String token) {
+        String hash = sha256(token);
+        synchronized (tokens) {
+            Long issued = tokens.get(hash);
+            return issued != null && parts.nanos().getAsLong() - issued < TICKET_LIFETIME.toNanos();
+        }
+    }
+
+    private static String sha256(String text) {
+        try {
+            return HexFormat.of()
+                    .formatHex(MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
+        } catch (GeneralSecurityException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+}

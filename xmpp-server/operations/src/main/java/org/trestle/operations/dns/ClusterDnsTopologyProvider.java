@@ -1,0 +1,113 @@
+package org.trestle.operations.dns;
+
+import java.net.IDN;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.dns.DnsResolver;
+import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.feature.domains.FederatedDomains;
+import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
+import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
+import org.trestle.operations.dns.ExpectedRecords.Node;
+import org.trestle.operations.dns.ExpectedRecords.Relay;
+import org.trestle.runtime.config.NodeConfig;
+
+/** Provides the current properties of the cluster that matter for DNS. */
+public final class ClusterDnsTopologyProvider {
+    private final Cluster cluster;
+    private final ClusterWideSettingsStore settings;
+    private final NodeConfig.Listen listen;
+    private final Supplier<List<KnownRelay>> relays;
+
+    /** @param listen this node's ports; other nodes are assumed to use the same ones unless they announce theirs */
+    public ClusterDnsTopologyProvider(
+            Cluster cluster,
+            ClusterWideSettingsStore settings,
+            NodeConfig.Listen listen,
+            Supplier<List<KnownRelay>> relays) {
+        this.cluster = cluster;
+        this.settings = settings;
+        this.listen = listen;
+        this.relays = relays;
+    }
+
+    /** Returns the cluster's current domains, nodes and ports, or null while no domain is configured. */
+    @Nullable
+    ClusterTopology now() {
+        String primary = settings.domain();
+        if (primary == null) {
+            return null;
+        }
+        Set<String> domains = new LinkedHashSet<>(List.of(ascii(primary)));
+        settings.domainNames().forEach(domain -> domains.add(ascii(domain)));
+        List<Node> nodes = new ArrayList<>();
+        for (Peer peer : cluster.status().peers()) {
+            nodes.add(new Node(peer.name(), peer.client().host(), peer.client().port(), relay(peer)));
+        }
+        List<String> federated = listen.server() == 0
+                ? List.of()
+                : FederatedDomains.of(cluster.tables(), settings.domainNames()).stream()
+                        .map(ClusterDnsTopologyProvider::ascii)
+                        .toList();
+        return new ClusterTopology(
+                List.copyOf(domains),
+                nodes,
+                listen.component(),
+                listen.shared(),
+                listen.web(),
+                federated,
+                listen.server());
+    }
+
+    private static String ascii(String domain) {
+        return IDN.toASCII(domain, IDN.ALLOW_UNASSIGNED);
+    }
+
+    private @Nullable Relay relay(Peer peer) {
+        return relays.get().stream()
+                .filter(known -> known.relay().node().equals(peer.id()))
+                .map(known -> new Relay(
+                        known.relay().host(),
+                        known.relay().port(),
+                        known.relay().tlsPort()))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Returns the addresses of each node. Blocks while names are resolved. */
+    static Map<String, Set<InetAddress>> addresses(ClusterTopology topology, DnsResolver resolver) {
+        Map<String, Set<InetAddress>> addresses = new LinkedHashMap<>();
+        for (Node node : topology.nodes()) {
+            Set<InetAddress> own = addresses.computeIfAbsent(node.name(), name -> new HashSet<>());
+            Relay relay = node.relay();
+            for (String host :
+                    relay == null ? Set.of(node.host()) : new HashSet<>(List.of(node.host(), relay.host()))) {
+                own.addAll(known(resolver, host));
+            }
+        }
+        return addresses;
+    }
+
+    /**
+     * Resolves a host name, and returns an empty list if it does not resolve. The failure is reported later, when the
+     * DNS record that contains the name is checked.
+     */
+    private static List<InetAddress> known(DnsResolver resolver, String host) {
+        try {
+            return List.of(resolver.addresses(host));
+        } catch (UnknownHostException failure) {
+            return List.of();
+        }
+    }
+}

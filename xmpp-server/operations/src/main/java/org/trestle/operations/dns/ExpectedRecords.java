@@ -1,0 +1,235 @@
+package org.trestle.operations.dns;
+
+import io.netty.util.NetUtil;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.runtime.config.HostName;
+import org.trestle.runtime.console.HealthCheckCategory;
+
+/**
+ * Computes the DNS records that must be published so that clients find this service, and the requirements that they
+ * must meet.
+ */
+final class ExpectedRecords {
+    /**
+     * The TTL for the suggested records. Five minutes is short enough for clients to find a node soon after it moves,
+     * and long enough to avoid a DNS query for each call.
+     */
+    static final int TTL_SECONDS = 300;
+
+    private static final List<String> SERVER_SERVICES = List.of("_xmpp-server._tcp.", "_xmpps-server._tcp.");
+
+    private final Map<String, List<ZoneRecord>> byOwner = new LinkedHashMap<>();
+    private final Map<String, String> hosts = new LinkedHashMap<>();
+
+    /**
+     * The properties of a cluster that matter for DNS.
+     *
+     * @param domains the domains, with the primary one first
+     * @param componentPort the port for call bridges
+     * @param sharedPort the port for clients behind restrictive firewalls; 0 if there is none
+     * @param webPort the HTTPS port; 0 if there is none
+     * @param federated the domains that other servers look up; empty if the nodes accept no other servers
+     * @param serverPort the port for other servers
+     */
+    record ClusterTopology(
+            List<String> domains,
+            List<Node> nodes,
+            int componentPort,
+            int sharedPort,
+            int webPort,
+            List<String> federated,
+            int serverPort) {
+        /** Describes a cluster that does not federate. */
+        ClusterTopology(List<String> domains, List<Node> nodes, int componentPort, int sharedPort, int webPort) {
+            this(domains, nodes, componentPort, sharedPort, webPort, List.of(), 0);
+        }
+    }
+
+    /**
+     * A node of the cluster, as it should appear in DNS.
+     *
+     * @param host the name or address at which clients reach the node
+     * @param relay the node's TURN relay, or null while it runs none
+     */
+    record Node(
+            String name,
+            String host,
+            int clientPort,
+            @Nullable Relay relay) {}
+
+    /**
+     * The TURN relay of a node.
+     *
+     * @param tlsPort 0 if the relay has no TLS port
+     */
+    record Relay(String host, int port, int tlsPort) {}
+
+    /** One DNS record that the zone should contain. */
+    record ZoneRecord(String owner, String type, String data) {
+        @Override
+        public String toString() {
+            return String.format(Locale.ROOT, "%-40s %d IN %-4s %s", owner, TTL_SECONDS, type, data);
+        }
+    }
+
+    /**
+     * An SRV service that clients look up.
+     *
+     * @param purpose the server function, such as logins, that depends on the service; null for the federation service,
+     *     because logins and calls work without it
+     * @param ports the ports that its records may name
+     * @param isNeeded whether the service is required because clients have no other way to find the nodes
+     */
+    record SrvService(String owner, @Nullable HealthCheckCategory purpose, Set<Integer> ports, boolean isNeeded) {
+        /** Returns the server functions, such as logins, that fail without this SRV service. */
+        Set<HealthCheckCategory> functions() {
+            return purpose == null ? Set.of() : Set.of(purpose);
+        }
+        /** Returns the domain to which the service belongs. */
+        String domain() {
+            return owner.split("\\.", 3)[2];
+        }
+    }
+
+    private ExpectedRecords() {}
+
+    static List<ZoneRecord> lines(ClusterTopology topology) {
+        ExpectedRecords created = new ExpectedRecords();
+        topology.domains().forEach(domain -> created.clients(topology, domain));
+        String primary = topology.domains().get(0);
+        topology.nodes()
+                .forEach(node ->
+                        created.service("_xmpp-component._tcp." + primary, topology.componentPort(), node, primary));
+        for (String domain : topology.federated()) {
+            for (String service : SERVER_SERVICES) {
+                topology.nodes()
+                        .forEach(node -> created.service(service + domain, topology.serverPort(), node, primary));
+            }
+        }
+        for (Node node : topology.nodes()) {
+            Relay relay = node.relay();
+            if (relay != null) {
+                String target = created.target(node, relay.host(), "turn-", primary);
+                created.service("_turn._udp." + primary, 0, relay.port(), target);
+                created.service("_turn._tcp." + primary, 0, relay.port(), target);
+                if (relay.tlsPort() != 0) {
+                    created.service("_turns._tcp." + primary, 0, relay.tlsPort(), target);
+                }
+            }
+        }
+        Stream<ZoneRecord> addresses = created.hosts.entrySet().stream()
+                .map(host ->
+                        new ZoneRecord(host.getValue(), host.getKey().indexOf(':') < 0 ? "A" : "AAAA", host.getKey()));
+        return Stream.concat(created.byOwner.values().stream().flatMap(List::stream), addresses)
+                .toList();
+    }
+
+    /**
+     * Returns the records for the public DNS zone of nodes behind a 1:1 NAT. They have the same names as in the
+     * internal zone, but point to each node's public address, which is the address that its TURN relay advertises. The
+     * record for call bridges is omitted, because they are on the internal network.
+     */
+    static List<ZoneRecord> publicLines(ClusterTopology topology) {
+        List<Node> translated = new ArrayList<>();
+        List<ZoneRecord> named = new ArrayList<>();
+        for (Node node : topology.nodes()) {
+            Relay relay = node.relay();
+            boolean isNamed = NetUtil.createByteArrayFromIpAddressString(node.host()) == null;
+            if (relay != null && isNamed) {
+                named.add(new ZoneRecord(node.host() + ".", relay.host().contains(":") ? "AAAA" : "A", relay.host()));
+            }
+            translated.add(
+                    relay == null || isNamed ? node : new Node(node.name(), relay.host(), node.clientPort(), relay));
+        }
+        ClusterTopology outside = new ClusterTopology(
+                topology.domains(),
+                translated,
+                topology.componentPort(),
+                topology.sharedPort(),
+                topology.webPort(),
+                topology.federated(),
+                topology.serverPort());
+        return Stream.concat(lines(outside).stream(), named.stream())
+                .filter(line -> !line.owner().startsWith("_xmpp-component."))
+                .toList();
+    }
+
+    private void clients(ClusterTopology topology, String domain) {
+        String primary = topology.domains().get(0);
+        topology.nodes().forEach(node -> service("_xmpp-client._tcp." + domain, node.clientPort(), node, primary));
+        topology.nodes().forEach(node -> service("_xmpps-client._tcp." + domain, node.clientPort(), node, primary));
+        if (topology.sharedPort() != 0) {
+            for (Node node : topology.nodes()) {
+                service(
+                        "_xmpps-client._tcp." + domain,
+                        5,
+                        topology.sharedPort(),
+                        target(node, node.host(), "", primary));
+            }
+        }
+    }
+
+    private void service(String owner, int port, Node node, String primary) {
+        service(owner, 0, port, target(node, node.host(), "", primary));
+    }
+
+    private void service(String owner, int priority, int port, String target) {
+        byOwner.computeIfAbsent(owner, first -> new ArrayList<>())
+                .add(new ZoneRecord(owner + ".", "SRV", priority + " 1 " + port + " " + target));
+    }
+
+    /**
+     * Returns the SRV target for a host. An SRV target must be a name, so for a host that has only an IP address, a
+     * name is generated from the node's name.
+     */
+    private String target(Node node, String host, String prefix, String domain) {
+        if (NetUtil.createByteArrayFromIpAddressString(host) == null) {
+            return host + ".";
+        }
+        return hosts.computeIfAbsent(host, address -> prefix + label(node.name()) + "." + domain + ".");
+    }
+
+    private static String label(String name) {
+        String first = name.toLowerCase(Locale.ROOT).split("\\.", 2)[0];
+        return HostName.problem(first) == null ? first : "xmpp" + Integer.toHexString(name.hashCode());
+    }
+
+    /** Returns the services that clients look up and the ports that their records may name. */
+    static List<SrvService> services(ClusterTopology topology) {
+        List<SrvService> services = new ArrayList<>();
+        Set<Integer> clients =
+                new TreeSet<>(topology.nodes().stream().map(Node::clientPort).toList());
+        if (topology.sharedPort() != 0) {
+            clients.add(topology.sharedPort());
+        }
+        for (String domain : topology.domains()) {
+            services.add(
+                    new SrvService("_xmpp-client._tcp." + domain + ".", HealthCheckCategory.LOGINS, clients, true));
+            services.add(
+                    new SrvService("_xmpps-client._tcp." + domain + ".", HealthCheckCategory.LOGINS, clients, false));
+        }
+        services.add(new SrvService(
+                "_xmpp-component._tcp." + topology.domains().get(0) + ".",
+                HealthCheckCategory.BRIDGES,
+                Set.of(topology.componentPort()),
+                true));
+        for (String domain : topology.federated()) {
+            for (String service : SERVER_SERVICES) {
+                services.add(new SrvService(
+                        service + domain + ".",
+                        null,
+                        Set.of(topology.serverPort()),
+                        service.equals(SERVER_SERVICES.get(0))));
+            }
+        }
+        return services;
+    }
+}

@@ -1,0 +1,103 @@
+package org.trestle.operations.drain;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.runtime.ports.NodePublicHostnameStore;
+import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.ClusterQuery.Replies;
+import org.trestle.server.RedirectTargets;
+import org.trestle.xmpp.policy.DrainingNodes;
+
+/**
+ * Tracks the addresses of the other nodes that accept clients and call bridges, as targets for a drain. Thread-safe.
+ */
+final class DrainTargets implements RedirectTargets {
+    private static final String RPC_SUBJECT = "takes";
+
+    private final Cluster cluster;
+    private final DrainingNodes draining;
+    private final int componentPort;
+    private final int sharedPort;
+    private final ClusterQuery clusterQuery;
+    private final NodePublicHostnameStore publicNames;
+    private volatile RedirectTargetSelector nodes = new RedirectTargetSelector(List.of(), 0);
+
+    /**
+     * Creates the tracker, and registers the RPC handler through which other nodes ask for this node's ports.
+     *
+     * @param componentPort this node's component port, which is also assumed for older nodes that do not report theirs
+     * @param sharedPort this node's port shared by HTTPS, XMPP and TURN; 0 if it has none
+     * @param acceptsClients whether this node accepts clients
+     */
+    DrainTargets(
+            Cluster cluster,
+            DrainingNodes draining,
+            int componentPort,
+            int sharedPort,
+            BooleanSupplier acceptsClients) {
+        this.cluster = cluster;
+        this.draining = draining;
+        this.publicNames = new NodePublicHostnameStore(cluster);
+        this.componentPort = componentPort;
+        this.sharedPort = sharedPort;
+        this.clusterQuery = new ClusterQuery(cluster);
+        clusterQuery.register(
+                RPC_SUBJECT,
+                () -> acceptsClients.getAsBoolean()
+                        ? List.of(List.of(Integer.toString(componentPort), Integer.toString(sharedPort)))
+                        : List.of());
+    }
+
+    /** Asks the other nodes whether they accept clients and on which ports, and updates the redirect targets. */
+    CompletionStage<Void> refresh() {
+        return clusterQuery.query(RPC_SUBJECT).thenAccept(this::update);
+    }
+
+    private void update(Replies answers) {
+        List<RedirectTargetSelector.Target> accepting = new ArrayList<>();
+        List<Peer> peers = cluster.status().peers();
+        for (Peer peer : peers) {
+            List<List<String>> update = answers.rows().get(ClusterQuery.name(peer, peers));
+            Integer port = isEligible(peer) ? port(update) : null;
+            if (port != null) {
+                int open = update == null || update.get(0).size() < 2
+                        ? 0
+                        : Integer.parseInt(update.get(0).get(1));
+                accepting.add(new RedirectTargetSelector.Target(peer.client(), publicNames.of(peer.id()), port, open));
+            }
+        }
+        nodes = new RedirectTargetSelector(List.copyOf(accepting), sharedPort);
+    }
+
+    private boolean isEligible(Peer peer) {
+        return peer.up() && peer.voting() && !peer.id().equals(cluster.self()) && !draining.contains(peer.id());
+    }
+
+    private @Nullable Integer port(@Nullable List<List<String>> update) {
+        if (update == null) {
+            return componentPort;
+        }
+        return update.isEmpty() ? null : Integer.valueOf(update.get(0).get(0));
+    }
+
+    @Override
+    public boolean hasNodes() {
+        return nodes.hasNodes();
+    }
+
+    @Override
+    public List<String> forClient(ConnectionPeer client) {
+        return nodes.forClient(client);
+    }
+
+    @Override
+    public List<String> forComponent(ConnectionPeer component) {
+        return nodes.forComponent(component);
+    }
+}

@@ -1,0 +1,95 @@
+package org.trestle.operations.drain;
+
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.runtime.console.DurationText;
+import org.trestle.runtime.console.OutputFields;
+import org.trestle.runtime.console.OutputSchema;
+import org.trestle.server.DrainProgress;
+
+/**
+ * The load and the drain status of a node.
+ *
+ * @param accepts describes which connections the node accepts while it is not draining
+ * @param age the time since the drain was recorded in the cluster, or null if no drain is recorded
+ * @param calls the age of each TURN allocation, oldest first
+ */
+record NodeDrainReport(
+        String node,
+        String accepts,
+        boolean draining,
+        @Nullable Duration age,
+        boolean leads,
+        DrainProgress streams,
+        List<Duration> calls) {
+    private static final int MAX_CALLS_SHOWN = 10;
+
+    static final OutputFields<NodeDrainReport> FIELDS = OutputFields.<NodeDrainReport>of()
+            .with("node", OutputSchema.TEXT, NodeDrainReport::node)
+            .with("draining", OutputSchema.FLAG, NodeDrainReport::draining)
+            .with("leader", OutputSchema.FLAG, NodeDrainReport::leads)
+            .with("sessions", OutputSchema.NUMBER, report -> report.streams().sessions())
+            .with("callBridges", OutputSchema.NUMBER, report -> report.streams().components())
+            .optional("moving", OutputSchema.TEXT, report -> report.streams().moving())
+            .with("replicating", OutputSchema.FLAG, report -> report.streams().replicating())
+            .with("allocations", OutputSchema.NUMBER, report -> report.calls().size())
+            .with(
+                    "allocationMinutes",
+                    OutputSchema.list(OutputSchema.NUMBER),
+                    report -> report.calls().stream().map(Duration::toMinutes).toList())
+            .with("empty", OutputSchema.FLAG, NodeDrainReport::isEmpty)
+            .withText(NodeDrainReport::text);
+
+    boolean isEmpty() {
+        return streams.sessions() == 0
+                && streams.components() == 0
+                && streams.moving() == null
+                && !streams.replicating()
+                && calls.isEmpty();
+    }
+
+    /** Returns a one-line summary of what the drain is waiting for. */
+    String summary() {
+        return "client sessions: " + streams.sessions() + ", call bridge connections: " + streams.components()
+                + ", relayed calls: " + calls.size()
+                + (streams.replicating() ? "; other nodes are still replicating sessions" : "");
+    }
+
+    private String text() {
+        StringBuilder text = new StringBuilder();
+        text.append("Node: ").append(node).append('\n');
+        text.append("State: ").append(state()).append('\n');
+        text.append("Leader: ").append(leads ? "yes" : "no").append('\n');
+        text.append("Client sessions: ").append(streams.sessions()).append('\n');
+        text.append("Call bridge connections: ").append(streams.components()).append('\n');
+        if (streams.moving() != null) {
+            text.append("Moving to another node: ").append(streams.moving()).append('\n');
+        }
+        if (streams.replicating()) {
+            text.append("Other nodes are still replicating sessions\n");
+        }
+        text.append("Relayed calls: ").append(calls.size());
+        if (!calls.isEmpty()) {
+            text.append(", open for ")
+                    .append(String.join(
+                            ", ",
+                            calls.stream()
+                                    .limit(MAX_CALLS_SHOWN)
+                                    .map(DurationText::format)
+                                    .toList()))
+                    .append(calls.size() > MAX_CALLS_SHOWN ? " and shorter" : "");
+        }
+        return text.append('\n').toString();
+    }
+
+    private String state() {
+        if (!draining) {
+            return accepts;
+        }
+        String since = age == null ? "" : " for " + DurationText.format(age);
+        return isEmpty()
+                ? "empty: stop it now, or run \"trestle node drain off\""
+                : "draining" + since + "; \"trestle node drain off\" ends the drain";
+    }
+}

@@ -1,0 +1,98 @@
+package org.trestle.operations.migration.ejabberd;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.trestle.operations.migration.source.ByteScanner;
+import org.trestle.operations.migration.source.DamagedInputException;
+import org.trestle.operations.migration.source.ImportSink;
+import org.trestle.operations.migration.source.InputFiles;
+import org.trestle.operations.migration.source.LuaOrErlangValue;
+import org.trestle.operations.migration.source.RecordLimitedInput;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** Reads tables from files named {@code TABLE.json}, which hold one JSON object per row, with or without an enclosing array. */
+final class SqlTableFiles {
+    static final String SUFFIX = ".json";
+
+    private static final int MAX_COLUMNS = 1000;
+    private static final JsonFactory JSON = new JsonFactory();
+
+    /** Receives a row, whose columns are the named fields of the term. */
+    interface RowHandler {
+        void accept(LuaOrErlangValue row) throws ConsoleException;
+    }
+
+    private final InputFiles files;
+    private final String directory;
+    private final Set<String> unread;
+
+    SqlTableFiles(InputFiles files, String directory, List<String> entries) {
+        this.files = files;
+        this.directory = directory;
+        this.unread = new TreeSet<>(entries);
+    }
+
+    /** Returns the names of the files in the directory that have not been read with {@link #read}. */
+    Set<String> unread() {
+        return unread;
+    }
+
+    /** Passes each row of a table to the handler. Does nothing if the table has no file. */
+    void read(String table, ImportSink sink, RowHandler handler) throws IOException, ConsoleException {
+        if (!unread.remove(table + SUFFIX)) {
+            return;
+        }
+        String name = directory + "/" + table + SUFFIX;
+        RecordLimitedInput in = new RecordLimitedInput(files.open(name), ByteScanner.MAX_RECORD_BYTES);
+        try (in;
+                JsonParser json = JSON.createParser(in)) {
+            for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
+                in.startRecord();
+                if (token == JsonToken.START_OBJECT) {
+                    LuaOrErlangValue row = row(json, in);
+                    sink.attempt(
+                            () -> name + ", line " + json.currentLocation().getLineNr(), () -> handler.accept(row));
+                } else if (token.isScalarValue()) {
+                    throw new JsonParseException(json, "a row must be a JSON object");
+                }
+            }
+        } catch (JsonProcessingException invalid) {
+            JsonLocation at = Objects.requireNonNullElse(invalid.getLocation(), JsonLocation.NA);
+            throw new DamagedInputException(name, at.getLineNr(), at.getColumnNr(), invalid.getOriginalMessage());
+        }
+    }
+
+    private static LuaOrErlangValue row(JsonParser json, RecordLimitedInput in) throws IOException {
+        try {
+            return row(json);
+        } catch (IOException failure) {
+            throw in.isExceeded() ? new JsonParseException(json, "a record is larger than 16 MiB") : failure;
+        }
+    }
+
+    private static LuaOrErlangValue row(JsonParser json) throws IOException {
+        Map<String, LuaOrErlangValue> columns = new HashMap<>();
+        for (String column = json.nextFieldName(); column != null; column = json.nextFieldName()) {
+            if (columns.size() == MAX_COLUMNS) {
+                throw new JsonParseException(json, "a row has more than " + MAX_COLUMNS + " columns");
+            }
+            JsonToken value = json.nextToken();
+            if (value.isScalarValue() && value != JsonToken.VALUE_NULL) {
+                columns.put(column, LuaOrErlangValue.of(json.getText()));
+            }
+            json.skipChildren();
+        }
+        return new LuaOrErlangValue(null, List.of(), columns);
+    }
+}

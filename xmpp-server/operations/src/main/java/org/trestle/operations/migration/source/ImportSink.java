@@ -1,0 +1,78 @@
+package org.trestle.operations.migration.source;
+
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.scram.ScramKey;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.xml.Element;
+import org.trestle.runtime.shell.ConsoleException;
+
+/**
+ * Receives the data that is imported from another server. Data is passed as XEP-0227 elements wherever that format
+ * defines them. A method throws {@link IllegalArgumentException} for a value that cannot be imported; {@link #attempt}
+ * reports such a value and continues.
+ */
+public interface ImportSink {
+
+    /** Imports one record of the input. */
+    @FunctionalInterface
+    interface Step {
+        void run() throws ConsoleException;
+    }
+
+    /**
+     * Receives an account. An account with neither a password nor SCRAM keys cannot log in until an operator sets a
+     * password.
+     */
+    void account(BareJid account, @Nullable String password, List<ScramKey> keys) throws ConsoleException;
+
+    void room(ImportedRoom room) throws ConsoleException;
+
+    /** Receives an {@code item} of a roster (RFC 6121 2.1.2). An item without a subscription only adds groups to a known contact. */
+    void contact(BareJid account, Element item) throws ConsoleException;
+
+    /** Receives the {@code presence} element of a subscription request that the account has not answered. */
+    void subscriptionRequest(BareJid account, Element presence) throws ConsoleException;
+
+    void blocked(BareJid account, Jid jid) throws ConsoleException;
+
+    void vCard(BareJid account, Element vCard) throws ConsoleException;
+
+    void privateXml(BareJid account, Element element) throws ConsoleException;
+
+    /**
+     * Receives a PEP node. It must be called before the node's items are passed, and after the account's vCard and
+     * private XML. These two are converted to PEP nodes, so they would otherwise overwrite the avatar, the vCard4 and
+     * the bookmarks.
+     */
+    void pepNode(BareJid account, ImportedPepNode node) throws ConsoleException;
+
+    void pepItem(BareJid account, String node, String id, Element payload) throws ConsoleException;
+
+    /** Receives the {@code prefs} element of XEP-0441. */
+    void archivePreferences(BareJid account, Element preferences) throws ConsoleException;
+
+    void archivedMessage(BareJid account, String id, Instant time, Element message) throws ConsoleException;
+
+    void offlineMessage(BareJid account, Instant time, Element message) throws ConsoleException;
+
+    /** @param sender the real address of the occupant, or null if it was not recorded */
+    void roomMessage(BareJid room, String id, Instant time, String nickname, @Nullable Jid sender, Element message)
+            throws ConsoleException;
+
+    /** Reports something that is not imported, with its owner or its position in the input. */
+    void skipped(String what, String reason);
+
+    /** Runs a step, and reports its record as skipped if the record is invalid. */
+    default void attempt(Supplier<String> what, Step step) throws ConsoleException {
+        try {
+            step.run();
+        } catch (IllegalArgumentException | DateTimeException invalid) {
+            skipped(what.get(), String.valueOf(invalid.getMessage()));
+        }
+    }
+}

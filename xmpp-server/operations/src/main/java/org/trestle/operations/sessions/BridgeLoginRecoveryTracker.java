@@ -1,0 +1,54 @@
+package org.trestle.operations.sessions;
+
+import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+
+/**
+ * Tracks when each call bridge last connected or had its secret revoked. A refused login of that bridge before this
+ * time counts as resolved. Thread-safe.
+ */
+public final class BridgeLoginRecoveryTracker {
+    /**
+     * The time at which each call bridge last connected or had its secret revoked, keyed by component domain or by call
+     * bridge name.
+     */
+    private final Map<String, Instant> last = new ConcurrentHashMap<>();
+
+    private volatile Instant lastConnection = Instant.MIN;
+
+    public BridgeLoginRecoveryTracker(
+            CallBridges callBridges, ClusterSessionDirectory directory, Supplier<Instant> clock) {
+        callBridges.onRevoked(name -> last.put(name, clock.get()));
+        directory.listen(new ClusterSessionDirectory.Listener() {
+            @Override
+            public void attached(ComponentConnectionEntry attachment) {
+                lastConnection = clock.get();
+                last.put(attachment.domain(), lastConnection);
+            }
+        });
+    }
+
+    /**
+     * Returns whether a refusal at this time is still unresolved.
+     *
+     * @param jid the JID with which the named call bridge connects
+     */
+    public boolean isUnresolved(Instant refused, String name, String jid) {
+        return refused.isAfter(last.getOrDefault(name, Instant.MIN))
+                && refused.isAfter(last.getOrDefault(jid, Instant.MIN));
+    }
+
+    /**
+     * Returns whether a refused login by an unidentified call bridge is still unresolved. It counts as resolved once
+     * any call bridge has connected after the time {@code refused}. If that was a different bridge, the problem is
+     * hidden only briefly, because the refused bridge soon retries and is refused again.
+     */
+    public boolean isUnresolved(Instant refused) {
+        return refused.isAfter(lastConnection);
+    }
+}

@@ -1,0 +1,101 @@
+package org.trestle.operations.sessions;
+
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.text.TerminalEscaper;
+import org.trestle.turn.journal.LogRateLimiter;
+import org.trestle.turn.journal.RejectedRequestSummary;
+import org.trestle.turn.journal.RejectedRequestTracker;
+import org.trestle.xmpp.stream.LoginListener;
+
+/**
+ * Logs successful and refused logins. The time needed to record a refusal depends on earlier refusals, so it is
+ * recorded off the event loops. Otherwise, an unauthenticated client could learn from response times which accounts
+ * exist.
+ */
+public final class LoginJournal implements LoginListener {
+    /** The rate limit for log lines about successful logins. After a restart, all clients log in at once. */
+    static final int MAX_LOGIN_LINES_PER_SECOND = 10;
+
+    private static final Logger REFUSED = LoggerFactory.getLogger("org.trestle.xmpp.refused");
+    private static final Logger ADMITTED = LoggerFactory.getLogger("org.trestle.xmpp.login");
+
+    private final Executor executor;
+    private final LongSupplier clock;
+    private final RejectedRequestTracker<LoginRefusalCause> refusals;
+    private final Object lock = new Object();
+    private final LogRateLimiter rate = new LogRateLimiter(MAX_LOGIN_LINES_PER_SECOND);
+
+    /**
+     * Creates the journal.
+     *
+     * @param executor runs one task at a time, and rejects tasks when its queue is full
+     * @param clock the wall clock in milliseconds since 1970
+     */
+    public LoginJournal(Executor executor, LongSupplier clock) {
+        this.executor = executor;
+        this.clock = clock;
+        this.refusals = new RejectedRequestTracker<>(clock, LoginRefusalCause::code, "xmpp refusals");
+    }
+
+    @Override
+    public void refused(InetSocketAddress peer, @Nullable String user, String cause, String detail) {
+        write(peer, user, new LoginRefusalCause(cause, false), detail);
+    }
+
+    @Override
+    public LoginListener ofComponents() {
+        return new LoginListener() {
+            @Override
+            public void refused(InetSocketAddress peer, @Nullable String user, String cause, String detail) {
+                write(peer, user, new LoginRefusalCause(cause, true), detail);
+            }
+
+            @Override
+            public void admitted(InetSocketAddress peer, String user, boolean secured) {
+                LoginJournal.this.admitted(peer, user, secured);
+            }
+        };
+    }
+
+    private void write(InetSocketAddress peer, @Nullable String user, LoginRefusalCause cause, String detail) {
+        try {
+            executor.execute(() -> {
+                String line = refusals.add(cause, peer.getHostString(), user, detail);
+                if (line != null) {
+                    REFUSED.warn("{}", line);
+                }
+            });
+        } catch (RejectedExecutionException flood) {
+            refusals.countUnlogged();
+        }
+    }
+
+    @Override
+    public void admitted(InetSocketAddress peer, String user, boolean secured) {
+        long others;
+        synchronized (lock) {
+            if (!rate.tryAcquire(clock.getAsLong())) {
+                return;
+            }
+            others = rate.suppressed();
+        }
+        ADMITTED.info(
+                "client={} user={} logged in{}{}",
+                peer.getHostString(),
+                TerminalEscaper.quoted(user, RejectedRequestTracker.MAX_NAME_LENGTH),
+                secured ? "" : " without TLS",
+                others == 0 ? "" : " (" + others + " other logins were not logged)");
+    }
+
+    /** Returns the logins that this node refused, the latest first. */
+    public List<RejectedRequestSummary<LoginRefusalCause>> refusals() {
+        return refusals.refusals();
+    }
+}

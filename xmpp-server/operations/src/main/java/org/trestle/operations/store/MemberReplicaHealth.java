@@ -1,0 +1,66 @@
+package org.trestle.operations.store;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.store.replica.ReplicatedStore;
+import org.trestle.store.replica.StoreHealth;
+
+/**
+ * The health of one member's replica of the store of archives and profiles.
+ *
+ * @param health null if the member did not answer
+ */
+record MemberReplicaHealth(NodeId id, String name, @Nullable StoreHealth health) {
+
+    /** Queries every member that is up for the health of its store. The returned stage never fails. */
+    static CompletionStage<List<MemberReplicaHealth>> survey(Cluster cluster, ReplicatedStore store) {
+        List<ClusterStatus.Peer> peers = cluster.status().peers();
+        List<CompletableFuture<MemberReplicaHealth>> answers = new ArrayList<>();
+        for (ClusterStatus.Peer peer : peers) {
+            String name = ClusterQuery.name(peer, peers);
+            answers.add(
+                    peer.up() || peer.id().equals(cluster.self())
+                            ? store.health(peer.id())
+                                    .handle((health, failure) -> new MemberReplicaHealth(peer.id(), name, health))
+                                    .toCompletableFuture()
+                            : CompletableFuture.completedFuture(new MemberReplicaHealth(peer.id(), name, null)));
+        }
+        return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+                .thenApply(all -> answers.stream().map(CompletableFuture::join).toList());
+    }
+
+    /** Returns the names of these members, separated by commas. */
+    static String names(Cluster cluster, Set<NodeId> members) {
+        List<ClusterStatus.Peer> peers = cluster.status().peers();
+        return peers.stream()
+                .filter(peer -> members.contains(peer.id()))
+                .map(peer -> ClusterQuery.name(peer, peers))
+                .collect(Collectors.joining(", "));
+    }
+
+    boolean isComplete() {
+        return health != null && health.isComplete();
+    }
+
+    /** Returns the state as operators see it. */
+    String state() {
+        if (health == null) {
+            return "no answer";
+        }
+        return switch (health.state()) {
+            case COMPLETE -> "complete";
+            case CATCHING_UP -> "catching up";
+            case FAILED -> "failed";
+            case DAMAGED -> "damaged";
+        };
+    }
+}

@@ -1,0 +1,276 @@
+package org.trestle.operations.store;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.BackupSection;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.ByteSizeFormat;
+import org.trestle.runtime.console.DataLoss;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.store.ArchiveEntry;
+import org.trestle.store.ArchiveIdentifier;
+import org.trestle.store.ArchiveRecord;
+import org.trestle.store.KeyValueQuery;
+import org.trestle.store.KeyValueQueryResult;
+import org.trestle.store.KeyValueRecord;
+import org.trestle.store.StoreOperation;
+import org.trestle.store.codec.OperationCodec;
+import org.trestle.store.codec.StoreDecoder;
+import org.trestle.store.codec.StoreEncoder;
+import org.trestle.store.postgres.PostgresSettings;
+import org.trestle.store.replica.ReplicatedStore;
+import org.trestle.store.replica.StoreLimits;
+import org.trestle.store.replica.StoreVerification;
+import org.trestle.store.sqlite.ArchiveExporter;
+import org.trestle.store.sqlite.StorageUsageTotals;
+
+/**
+ * The section of a backup that holds the message archives and profiles, as a list of operations that recreate them. The
+ * store is read while clients keep writing. A record that two archives share is saved once for each owner, in consecutive
+ * entries, and {@link StoreRestorer} joins them again.
+ *
+ * <p>Restored records keep their IDs. Records that are added after a restore cannot get the same IDs, because an ID is
+ * derived from the cluster's secret key and the record's position, and at least one of the two differs.
+ */
+public final class StoreBackup implements BackupSection {
+    private static final int NAMES_PER_READ = 1_000;
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    private final Cluster cluster;
+    private final ReplicatedStore store;
+
+    public StoreBackup(Cluster cluster, ReplicatedStore store) {
+        this.cluster = cluster;
+        this.store = store;
+    }
+
+    @Override
+    public String name() {
+        return "storedRecords";
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return store.head() == null;
+    }
+
+    @Override
+    public List<String> save(Selection selection, EntryWriter out) throws IOException, ConsoleException {
+        StoreVerification verification = new StoreVerifier(store).verify(step -> {});
+        if (verification.damage() != null) {
+            // The other data must still be saved if there is no better node for the backup.
+            if (await(MemberReplicaHealth.survey(cluster, store)).stream().anyMatch(MemberReplicaHealth::isComplete)) {
+                throw StoreVerifier.damaged(verification.damage());
+            }
+            return List.of("all archives and profiles, because the store is damaged (" + verification.damage()
+                    + ") and no reachable member has a complete copy; \"xmpp alarms\" shows how to salvage it");
+        }
+        Predicate<String> isSaved = selection.isSaved();
+        for (List<String> owners = keyOwners(""); !owners.isEmpty(); owners = keyOwners(last(owners))) {
+            for (String owner : owners) {
+                if (isSaved.test(owner)) {
+                    saveKeyed(owner, out);
+                }
+            }
+        }
+        if (usesDatabase()) {
+            saveArchivesOneByOne(isSaved, out);
+        } else {
+            saveArchivesInWriteOrder(isSaved, out);
+        }
+        return verification.deficit() == 0
+                ? List.of()
+                : List.of(
+                        DataLoss.of(verification.deficit(), "record", "records").describe()
+                                + " of archives and profiles that only another member has; take a backup there too");
+    }
+
+    private boolean usesDatabase() {
+        return PostgresSettings.of(cluster.tables()) != null;
+    }
+
+    private void saveArchivesInWriteOrder(Predicate<String> isSaved, EntryWriter out)
+            throws IOException, ConsoleException {
+        ArchiveExporter.Page empty = new ArchiveExporter.Page(List.of(), 0, true);
+        ArchiveExporter.Page page = empty;
+        do {
+            long after = page.through();
+            page = await(store.locally(copy -> copy.completeEngine().exporter().pageAfter(after), empty));
+            for (StoreOperation.Import record : page.records()) {
+                for (StoreOperation.Listing listing : record.listings()) {
+                    String owner = listing.entry().archive().owner();
+                    if (isSaved.test(owner)) {
+                        write(owner, List.of(record.with(List.of(listing))), out);
+                    }
+                }
+            }
+        } while (!page.complete());
+        if (usesDatabase()) {
+            throw new ConsoleException(
+                    ErrorCategory.BUSY,
+                    "PostgreSQL was enabled during the backup, so records may have left this node; take the backup again");
+        }
+    }
+
+    /** Saves the archives with ordinary queries, which also find the records that are only in PostgreSQL. */
+    private void saveArchivesOneByOne(Predicate<String> isSaved, EntryWriter out) throws IOException, ConsoleException {
+        for (List<ArchiveIdentifier> names = archives(new ArchiveIdentifier("", ""));
+                !names.isEmpty();
+                names = archives(last(names))) {
+            for (ArchiveIdentifier archive : names) {
+                if (isSaved.test(archive.owner())) {
+                    saveArchive(archive, out);
+                }
+            }
+        }
+    }
+
+    private List<String> keyOwners(String after) throws ConsoleException {
+        return await(store.locally(copy -> copy.completeEngine().keyOwnersAfter(after, NAMES_PER_READ), List.of()));
+    }
+
+    private List<ArchiveIdentifier> archives(ArchiveIdentifier after) throws ConsoleException {
+        return await(store.archivesAfter(after, NAMES_PER_READ));
+    }
+
+    /**
+     * Writes an owner's key-value records to the backup in their original write order. They are sorted in memory, which
+     * is safe because the quota limits their size.
+     */
+    private void saveKeyed(String owner, EntryWriter out) throws IOException, ConsoleException {
+        List<KeyValueRecord> records = new ArrayList<>();
+        for (boolean complete = false; !complete; ) {
+            KeyValueQueryResult page = await(store.read(KeyValueQuery.prefix(owner, "")
+                    .after(records.isEmpty() ? "" : last(records).key())));
+            records.addAll(page.records());
+            complete = page.complete();
+        }
+        records.sort(Comparator.comparingLong(KeyValueRecord::sequence));
+        for (KeyValueRecord record : records) {
+            write(owner, List.of(new StoreOperation.Put(owner, record.key(), record.value())), out);
+        }
+    }
+
+    private void saveArchive(ArchiveIdentifier archive, EntryWriter out) throws IOException, ConsoleException {
+        ArchivePager pages = new ArchivePager(store, archive);
+        for (List<ArchiveRecord> page = pages.next(); !page.isEmpty(); page = pages.next()) {
+            List<StoreOperation> imports = new ArrayList<>();
+            for (ArchiveRecord record : page) {
+                imports.add(new StoreOperation.Import(
+                        new ArchiveEntry(archive, record.peer()), record.id(), record.time(), record.payload()));
+            }
+            write(archive.owner(), imports, out);
+        }
+    }
+
+    private static void write(String owner, List<StoreOperation> operations, EntryWriter out) throws IOException {
+        StoreEncoder content = new StoreEncoder(512);
+        content.list(operations, operation -> content.bytes(OperationCodec.encode(operation)));
+        out.write(new Entry(owner, operations.size(), content.toBytes()));
+    }
+
+    @Override
+    public void clear() throws ConsoleException {
+        await(store.write().add(new StoreOperation.Clear()).commit());
+    }
+
+    @Override
+    public void deleteRoom(String room) throws ConsoleException {
+        if (!isEmpty()) {
+            await(store.write().deleteOwner(room).commit());
+        }
+    }
+
+    @Override
+    public List<String> restore(EntryReader in, Predicate<String> owners) throws IOException, ConsoleException {
+        StoreRestorer restorer = new StoreRestorer(cluster, store);
+        for (Entry entry = in.next(); entry != null; entry = in.next()) {
+            StoreDecoder content = new StoreDecoder(entry.content());
+            for (byte[] operation : content.list(content::bytes)) {
+                restorer.add(OperationCodec.decode(operation), operation.length);
+            }
+        }
+        restorer.finish();
+        return List.of();
+    }
+
+    /**
+     * Raises the total limit if the restored store has reached it. Restored records need an index of their IDs, and the
+     * original cluster may have kept most records in PostgreSQL. The new cluster must not start by refusing messages.
+     */
+    @Override
+    public List<String> finishRestore() throws ConsoleException {
+        StoreLimits limits = StoreLimits.of(cluster.tables());
+        long used = await(store.locally(copy -> copy.completeEngine().usedBytes(), 0L));
+        if (limits.totalBytes() == 0 || used < limits.totalBytes()) {
+            return List.of();
+        }
+        long raised = (((used + used / 10) >> 20) + 1) << 20;
+        await(new StoreLimits(
+                        limits.retentionDays(),
+                        limits.archiveBytes(),
+                        limits.keyedBytes(),
+                        raised,
+                        limits.reserveBytes())
+                .save(cluster.tables()));
+        return List.of("the restored store takes " + ByteSizeFormat.format(used)
+                + ", so its total limit was raised from " + ByteSizeFormat.format(limits.totalBytes()) + " to "
+                + ByteSizeFormat.format(raised) + " (\"xmpp store limits\")");
+    }
+
+    @Override
+    public DataLoss dataOf(@Nullable Set<String> owners) throws ConsoleException {
+        List<StorageUsageTotals> totals = new ArrayList<>();
+        if (owners == null) {
+            totals.add(await(store.totals(null)));
+        } else if (!isEmpty()) {
+            for (String owner : owners) {
+                totals.add(await(store.totals(owner)));
+            }
+        }
+        return DataLoss.of(
+                        totals.stream()
+                                .mapToLong(StorageUsageTotals::archiveRecords)
+                                .sum(),
+                        "archived message",
+                        "archived messages")
+                .and(
+                        totals.stream()
+                                .mapToLong(StorageUsageTotals::keyedRecords)
+                                .sum(),
+                        "profile record",
+                        "profile records");
+    }
+
+    @Override
+    public DataLoss lossFromSetting(Change.Op write) throws ConsoleException {
+        StoreLimits saved = StoreLimits.after(write);
+        DataLoss loss = saved == null ? DataLoss.NONE : StoreCommands.lossUnder(store, saved);
+        return loss.isEmpty() ? loss : DataLoss.of(loss.describe() + " because of the backup's store limits");
+    }
+
+    @Override
+    public Set<String> deletedSince(Instant time, Set<String> accounts) throws ConsoleException {
+        return await(store.locally(
+                copy -> copy.completeEngine().exporter().deletedSince(time.toEpochMilli(), accounts), Set.of()));
+    }
+
+    private static <T> T last(List<T> items) {
+        return items.get(items.size() - 1);
+    }
+
+    static <T> T await(CompletionStage<T> stage) throws ConsoleException {
+        return Await.done(stage, TIMEOUT);
+    }
+}

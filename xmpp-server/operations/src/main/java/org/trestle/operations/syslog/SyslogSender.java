@@ -1,0 +1,137 @@
+package org.trestle.operations.syslog;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.runtime.settings.LocalSyslogSettings.Server;
+
+/**
+ * Forwards log lines to one syslog server on a dedicated thread. Logging never blocks: lines that do not fit in the
+ * queue are counted and dropped. While the server is unreachable, the sender retries, and logs the outage only after it
+ * ends.
+ */
+final class SyslogSender implements AutoCloseable {
+    static final int MAX_QUEUED_LINES = 1000;
+
+    private static final Logger log = LoggerFactory.getLogger(SyslogSender.class);
+    private static final long MAX_BACKOFF_SECONDS = 30;
+    /** How long a stopping node waits for its last lines to be sent. */
+    private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(2);
+
+    private final Server server;
+    private final BlockingQueue<byte[]> queued = new ArrayBlockingQueue<>(MAX_QUEUED_LINES);
+    private final AtomicLong lost = new AtomicLong();
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Thread thread;
+    private volatile boolean closing;
+    private volatile @Nullable String failure;
+    private @Nullable SyslogConnection connection;
+
+    SyslogSender(Server server) {
+        this.server = server;
+        thread = new Thread(this::run, "syslog " + server);
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    Server server() {
+        return server;
+    }
+
+    /** Queues a line. Thread-safe and non-blocking. */
+    void enqueue(byte[] line) {
+        if (!queued.offer(line)) {
+            lost.incrementAndGet();
+        }
+    }
+
+    /** Returns why the server is unreachable, or null if no failure is known. */
+    @Nullable
+    String failure() {
+        return failure;
+    }
+
+    int queued() {
+        return queued.size();
+    }
+
+    long lost() {
+        return lost.get();
+    }
+
+    private void run() {
+        try {
+            while (!closing || !queued.isEmpty()) {
+                byte[] line = queued.poll(FLUSH_TIMEOUT.toMillis() / 10, TimeUnit.MILLISECONDS);
+                if (line != null) {
+                    deliver(line);
+                }
+            }
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        } finally {
+            disconnect();
+        }
+    }
+
+    private void deliver(byte[] line) throws InterruptedException {
+        for (long pause = 1; ; pause = Math.min(2 * pause, MAX_BACKOFF_SECONDS)) {
+            try {
+                send(line);
+                if (failure != null) {
+                    failure = null;
+                    log.info("the syslog server {} is reachable again; lines lost: {}", server, lost.getAndSet(0));
+                }
+                return;
+            } catch (IOException failed) {
+                disconnect();
+                failure = FailureCauses.describe(failed);
+            }
+            if (closed.await(pause, TimeUnit.SECONDS)) {
+                return;
+            }
+        }
+    }
+
+    private void send(byte[] line) throws IOException {
+        SyslogConnection open = connection;
+        if (open == null) {
+            open = SyslogConnection.open(server);
+            connection = open;
+        } else if (queued.isEmpty()) {
+            open.check();
+        }
+        open.send(line);
+    }
+
+    private void disconnect() {
+        try (SyslogConnection done = connection) {
+            connection = null;
+        } catch (IOException exception) {
+            log.debug("closing the connection to {}: {}", server, exception.getMessage());
+        }
+    }
+
+    /** Blocks briefly to send the queued lines. */
+    @Override
+    public void close() {
+        closing = true;
+        try {
+            if (failure == null) {
+                thread.join(FLUSH_TIMEOUT.toMillis());
+            }
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        }
+        closed.countDown();
+        thread.interrupt();
+    }
+}

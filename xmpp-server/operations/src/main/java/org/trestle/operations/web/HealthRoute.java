@@ -1,0 +1,71 @@
+package org.trestle.operations.web;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
+
+/**
+ * Serves the unauthenticated health checks {@code /health/live}, {@code /health/ready} and {@code /health/member} for
+ * load balancers and orchestrators. The last one is for nodes that discover their cluster automatically, which must not
+ * receive clients until they have joined it.
+ */
+final class HealthRoute implements HttpRoute {
+    private static final String LIVE = "/health/live";
+    private static final String READY = "/health/ready";
+
+    private static final String MEMBER = "/health/member";
+
+    private final BooleanSupplier serving;
+    private final BooleanSupplier accepting;
+    private final BooleanSupplier clustered;
+
+    /**
+     * @param serving whether this node has a quorum
+     * @param accepting whether this node accepts new clients
+     * @param clustered whether this node has formed or joined a cluster
+     */
+    HealthRoute(BooleanSupplier serving, BooleanSupplier accepting, BooleanSupplier clustered) {
+        this.serving = serving;
+        this.accepting = accepting;
+        this.clustered = clustered;
+    }
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+    }
+
+    @Override
+    public boolean serves(String path) {
+        return path.equals(LIVE) || path.equals(READY) || path.equals(MEMBER);
+    }
+
+    @Override
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
+        String reason = request.path().equals(LIVE)
+                ? null
+                : failureReason(request.path().equals(MEMBER));
+        HttpRouteResponse answer = reason == null
+                ? HttpRouteResponse.of(HttpResponseStatus.OK, "text/plain; charset=utf-8", "ok\n")
+                : HttpRouteResponse.refusal(HttpResponseStatus.SERVICE_UNAVAILABLE, reason);
+        return HttpRoute.now(answer.with(HttpHeaderNames.CACHE_CONTROL, "no-store"));
+    }
+
+    private @Nullable String failureReason(boolean asMember) {
+        if (!serving.getAsBoolean()) {
+            return "this node has no quorum and refuses connections";
+        }
+        if (asMember && !clustered.getAsBoolean()) {
+            return "this node has not joined a cluster yet";
+        }
+        return accepting.getAsBoolean() ? null : "this node is draining and refuses new connections";
+    }
+}

@@ -1,0 +1,39 @@
+package org.trestle.operations.web;
+
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
+
+/**
+ * Redirects plain HTTP requests to HTTPS.
+ *
+ * @param port the HTTPS port as clients see it
+ */
+record HttpsRedirectRoute(int port) implements HttpRoute {
+    private static final int DEFAULT_HTTPS_PORT = 443;
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
+    }
+
+    @Override
+    public boolean serves(String path) {
+        return true;
+    }
+
+    @Override
+    public boolean isPlain() {
+        return true;
+    }
+
+    @Override
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
+        String host = request.host().replaceFirst(":\\d+$", "");
+        return HttpRoute.now(request.redirectToHttps(port == DEFAULT_HTTPS_PORT ? host : host + ":" + port));
+    }
+}

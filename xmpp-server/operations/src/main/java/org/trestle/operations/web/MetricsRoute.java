@@ -1,0 +1,63 @@
+package org.trestle.operations.web;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.net.InetAddress;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.trestle.admin.web.login.AdminAuthenticator;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.operations.diagnostics.metrics.MetricsScraper;
+import org.trestle.runtime.console.ConsoleCommand;
+
+/**
+ * Serves all metrics of the node at {@code /metrics} in the Prometheus text format. Access is limited to this host, the
+ * configured monitoring networks and administrators.
+ */
+final class MetricsRoute implements HttpRoute {
+    private static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
+
+    private final MetricsScraper scraper;
+    private final Predicate<InetAddress> monitors;
+    private final AdminAuthenticator administrators;
+
+    MetricsRoute(MetricsScraper scraper, Predicate<InetAddress> monitors, AdminAuthenticator administrators) {
+        this.scraper = scraper;
+        this.monitors = monitors;
+        this.administrators = administrators;
+    }
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.OPERATORS.costing(RequestCost.KEY_DERIVATION);
+    }
+
+    @Override
+    public boolean serves(String path) {
+        return path.equals("/metrics");
+    }
+
+    @Override
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
+        InetAddress client = request.client().getAddress();
+        return request.peer().isLocal() || request.peer().isIn(monitors)
+                ? scrape()
+                : administrators.authorize(
+                        request,
+                        ConsoleCommand.Permission.LOOK,
+                        "to read the metrics, log in as an administrator or add your address, "
+                                + client.getHostAddress() + ", to trestle.web.monitors in the node's configuration",
+                        caller -> scrape());
+    }
+
+    private CompletionStage<HttpRouteResponse> scrape() {
+        return scraper.scrape()
+                .thenApply(text -> HttpRouteResponse.of(HttpResponseStatus.OK, CONTENT_TYPE, text)
+                        .with(HttpHeaderNames.CACHE_CONTROL, "no-store"));
+    }
+}

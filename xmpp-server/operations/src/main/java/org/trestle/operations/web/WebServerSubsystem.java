@@ -1,0 +1,35 @@
+package org.trestle.operations.web;
+
+import java.util.List;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** Starts and stops the node's HTTPS server. */
+public final class WebServerSubsystem implements Subsystem {
+    private final WebService web;
+
+    public WebServerSubsystem(WebService web) {
+        this.web = web;
+    }
+
+    @Override
+    public String name() {
+        return "web";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return List.of();
+    }
+
+    @Override
+    public void start() throws ConsoleException {
+        web.open();
+    }
+
+    @Override
+    public void close() {
+        web.close();
+    }
+}

@@ -1,0 +1,179 @@
+package org.trestle.operations.xmpp;
+
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.auth.callbridge.CallBridge;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.callbridge.Secret;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.feature.domains.DomainArguments;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.Confirmation;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.OutputFields;
+import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.console.Usage;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** The {@code xmpp callbridge} commands, which manage the call bridges that may connect to the cluster. */
+public final class CallBridgeCommands implements Subsystem {
+    private static final String SECRET_FILE = "--secret-file";
+
+    /** A call bridge for display. The secret and the fingerprint are null unless they were requested. */
+    private record CallBridgeView(
+            String name,
+            @Nullable String domain,
+            @Nullable String secret,
+            @Nullable String fingerprint,
+            boolean granted,
+            List<String> nodes) {}
+
+    private static final OutputFields<CallBridgeView> FIELDS = OutputFields.<CallBridgeView>of()
+            .with("Callbridge", "callbridge", OutputSchema.TEXT, CallBridgeView::name)
+            .with("Domain", "domain", OutputSchema.TEXT, CallBridgeView::domain)
+            .optional("Secret", "secret", OutputSchema.TEXT, CallBridgeView::secret)
+            .optional("Fingerprint", "fingerprint", OutputSchema.TEXT, CallBridgeView::fingerprint)
+            .optional("Manages users", "managesUsers", OutputSchema.FLAG, view -> view.granted() ? true : null)
+            .optional(
+                    "Connected to",
+                    "connectedTo",
+                    OutputSchema.list(OutputSchema.TEXT),
+                    view -> view.nodes().isEmpty() ? null : view.nodes());
+
+    private static final OutputFields<List<CallBridgeView>> LIST =
+            OutputFields.blocks("callbridges", FIELDS, "no call bridges; add one with \"xmpp callbridge add <name>\"");
+
+    private final Cluster cluster;
+    private final CallBridges callBridges;
+    private final ClusterWideSettingsStore settings;
+
+    public CallBridgeCommands(Cluster cluster, CallBridges callBridges, ClusterWideSettingsStore settings) {
+        this.cluster = cluster;
+        this.callBridges = callBridges;
+        this.settings = settings;
+    }
+
+    @Override
+    public String name() {
+        return "call bridges";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<CallBridgeCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.change(
+                        "xmpp callbridge add",
+                        "<name>",
+                        "adds a call bridge and generates its secret",
+                        FIELDS,
+                        CallBridgeCommands::add),
+                CommandDefinition.change(
+                        "xmpp callbridge add-secret",
+                        "<name> [--secret-file FILE]",
+                        "adds a call bridge with an existing secret; prompts for it if no file is given",
+                        CallBridgeCommands::addSecret),
+                CommandDefinition.change(
+                        "xmpp callbridge del",
+                        "<name>",
+                        "removes a call bridge and closes its connections",
+                        CallBridgeCommands::del),
+                CommandDefinition.change(
+                        "xmpp callbridge grant",
+                        "<name>",
+                        "allows a call bridge to manage users, including guest accounts",
+                        CallBridgeCommands::grant),
+                CommandDefinition.change(
+                        "xmpp callbridge withdraw",
+                        "<name>",
+                        "revokes a call bridge's permission to manage users",
+                        CallBridgeCommands::withdraw),
+                CommandDefinition.readOnly(
+                        "xmpp callbridge list",
+                        "[--show-secrets]",
+                        "lists the call bridges with fingerprints of their secrets",
+                        LIST,
+                        CallBridgeCommands::list));
+    }
+
+    private CallBridgeView add(ConsoleRequest request) throws ConsoleException {
+        DomainArguments.checkAddressIsFree(cluster, settings, request.argument(0));
+        CallBridge bridge = Await.appliedEverywhere(cluster, callBridges.add(request.argument(0)));
+        return view(bridge, true, false);
+    }
+
+    private Confirmation addSecret(ConsoleRequest request) throws ConsoleException, IOException {
+        String text = request.secret(SECRET_FILE, "callbridge secret", false);
+        Secret secret;
+        try {
+            secret = Secret.of(text);
+        } catch (IllegalArgumentException unusable) {
+            throw new ConsoleException(unusable.getMessage() + "; nothing was changed", unusable);
+        }
+        DomainArguments.checkAddressIsFree(cluster, settings, request.argument(0));
+        CallBridge bridge = Await.appliedEverywhere(cluster, callBridges.addSecret(request.argument(0), secret));
+        return Confirmation.of(
+                "callbridge " + bridge.name() + " has the secret with the fingerprint " + bridge.fingerprint());
+    }
+
+    private Confirmation del(ConsoleRequest request) throws ConsoleException {
+        Await.appliedEverywhere(cluster, callBridges.del(request.argument(0)));
+        return Confirmation.of("callbridge " + request.argument(0) + " deleted");
+    }
+
+    private Confirmation grant(ConsoleRequest request) throws ConsoleException {
+        Await.appliedEverywhere(cluster, callBridges.grant(request.argument(0), true));
+        return Confirmation.of("callbridge " + request.argument(0) + " may manage users (XEP-0133)");
+    }
+
+    private Confirmation withdraw(ConsoleRequest request) throws ConsoleException {
+        Await.appliedEverywhere(cluster, callBridges.grant(request.argument(0), false));
+        return Confirmation.of("callbridge " + request.argument(0) + " may no longer manage users");
+    }
+
+    private List<CallBridgeView> list(ConsoleRequest request) {
+        ReadBarrier.await(cluster, request);
+        return callBridges.list().stream()
+                .map(bridge -> view(bridge, request.has(Usage.SHOW_SECRETS), true))
+                .toList();
+    }
+
+    private CallBridgeView view(CallBridge bridge, boolean secret, boolean fingerprint) {
+        return new CallBridgeView(
+                bridge.name(),
+                settings.domain(),
+                secret ? bridge.secret().reveal() : null,
+                fingerprint ? bridge.fingerprint() : null,
+                callBridges.isGranted(bridge.name()),
+                nodes(bridge.name() + "." + settings.domain()));
+    }
+
+    /**
+     * Returns the nodes to which the call bridge is connected. The first has the active connection; the others are
+     * standbys.
+     */
+    private List<String> nodes(String domain) {
+        List<ComponentConnectionEntry> connections = cluster.directory().attachments(domain);
+        if (connections.isEmpty()) {
+            return List.of();
+        }
+        Map<NodeId, String> names = new HashMap<>();
+        cluster.status().peers().forEach(peer -> names.put(peer.id(), peer.name()));
+        return connections.stream()
+                .map(each -> names.getOrDefault(each.node(), each.node().value()))
+                .toList();
+    }
+}

@@ -1,0 +1,79 @@
+package org.trestle.operations.backup;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.List;
+import org.trestle.admin.capability.BackupSection;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** A backup in memory, for tests of other packages. */
+public final class TestBackup {
+    private static final String PASSPHRASE = "correct horse battery";
+
+    private static final BackupManifest CONTENTS = new BackupManifest(Instant.EPOCH, "0.1.0", 1, "", true, List.of());
+
+    private final byte[] file;
+
+    public TestBackup(Tables tables) throws IOException, ConsoleException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        BackupWriter.write(
+                out,
+                BackupCipher.of(PASSPHRASE, new SecureRandom()),
+                CONTENTS,
+                List.of(),
+                everything(tables),
+                List.of());
+        file = out.toByteArray();
+    }
+
+    /** Selects all data of the current tables for a backup, without the content of files in S3. */
+    public static BackupSection.Selection everything(Tables tables) {
+        return new BackupSection.Selection(tables.image(), owner -> true, owner -> false);
+    }
+
+    private TestBackup(byte[] file) {
+        this.file = file;
+    }
+
+    /** Returns a backup as earlier releases wrote it, with temporary rooms and occupants. */
+    public static TestBackup withLiveRooms(Tables tables) throws IOException {
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        EncryptingOutputStream encrypted =
+                new EncryptingOutputStream(file, BackupCipher.of(PASSPHRASE, new SecureRandom()));
+        BackupWriter.FORMAT.write(encrypted, out -> {
+            CONTENTS.write(out);
+            for (String table : List.of("users", "room-events", "room-occupants", "rooms")) {
+                out.writeUTF(table);
+                for (Row row : tables.rows(table)) {
+                    out.writeBoolean(true);
+                    out.writeUTF(row.key());
+                    VersionedEncoding.bytes(out, row.value());
+                }
+                out.writeBoolean(false);
+            }
+            out.writeUTF("");
+        });
+        encrypted.close();
+        return new TestBackup(file.toByteArray());
+    }
+
+    /** Runs one round of a rollback, or of a restore if {@code running} is false, and returns the number of writes. */
+    public int apply(Tables tables, boolean running) throws IOException, ConsoleException {
+        ByteArrayInputStream in = new ByteArrayInputStream(file);
+        ChunkedTableChange change = new ChunkedTableChange(tables, running, () -> {});
+        BackupDiff differences = new BackupDiff(tables.image(), running, account -> false, change::add);
+        differences.find(new BackupReader(in, BackupCipher.read(new DataInputStream(in), PASSPHRASE)));
+        if (change.total() > 0) {
+            change.commit();
+        }
+        differences.restoreOccupiedRooms(tables);
+        return change.total() + differences.occupiedRooms().size();
+    }
+}

@@ -1,0 +1,256 @@
+package org.trestle.operations.diagnostics.alarms;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.trestle.admin.alarm.Alarm;
+import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
+import org.trestle.cluster.sim.LocalDirectory;
+import org.trestle.cluster.sim.LocalTables;
+import org.trestle.cluster.time.Timers;
+import org.trestle.feature.turn.external.ExternalTurnServer;
+import org.trestle.feature.turn.external.ExternalTurnServer.Field;
+import org.trestle.feature.turn.external.ExternalTurnServerStore;
+import org.trestle.operations.diagnostics.doctor.HostResources;
+import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
+import org.trestle.operations.sessions.LoginJournal;
+import org.trestle.runtime.pki.CertificateProblem;
+import org.trestle.runtime.relay.LoopbackRelay;
+import org.trestle.turn.journal.RelayEventLogger;
+import org.trestle.turn.relay.FiveTuple;
+import org.trestle.turn.relay.RelayRefusal;
+import org.trestle.turn.relay.Transport;
+import org.trestle.turn.stun.TransportAddress;
+
+/** Tests when each source raises and clears its alarms. */
+@Timeout(180)
+final class AlarmTrackerTest implements Timers {
+    private Instant now = Instant.parse("2026-11-21T15:30:00Z");
+
+    @Override
+    public long nanos() {
+        return now.toEpochMilli() * 1_000_000;
+    }
+
+    @Override
+    public Instant now() {
+        return now;
+    }
+
+    @Override
+    public Timer after(Duration delay, Runnable task) {
+        return () -> {};
+    }
+
+    private static String types(AlarmTracker.Source source) {
+        return source.now().stream()
+                .map(alarm -> alarm.type() + " " + alarm.reason())
+                .toList()
+                .toString();
+    }
+
+    @Test
+    void alarmAgesUntilCleared() {
+        Alarm alarm = new Alarm("type", "about", "error", "words", "cure");
+        boolean[] wrong = {true};
+        AlarmTracker alarms = new AlarmTracker(List.of(() -> wrong[0] ? List.of(alarm) : List.of()), this);
+        String id = alarms.active().get(0).id();
+        now = now.plusSeconds(90);
+        assertEquals(List.of(new AlarmTracker.ActiveAlarm(id, alarm, Duration.ofSeconds(90))), alarms.active());
+        wrong[0] = false;
+        assertEquals(List.of(), alarms.active());
+        wrong[0] = true;
+        assertEquals(Duration.ZERO, alarms.active().get(0).age());
+    }
+
+    @Test
+    void credentialsThatTheRelayRefuses() {
+        RelayEventLogger journal = new RelayEventLogger(() -> now.toEpochMilli());
+        RelayAlarms source = new RelayAlarms(journal, this::now);
+        TransportAddress client = TransportAddress.of(new InetSocketAddress("192.0.2.7", 4000));
+        FiveTuple tuple = new FiveTuple(client, client, Transport.UDP);
+        journal.refused(tuple, "eve", RelayRefusal.UNKNOWN_USER, "");
+        assertEquals("[]", types(source), "guessing a user name raises no alarm");
+        journal.refused(tuple, "bridge", RelayRefusal.WRONG_PASSWORD, "");
+        assertEquals("[turnCredentialsRefused authenticationFailure]", types(source));
+        now = now.plus(Duration.ofMinutes(11));
+        assertEquals("[]", types(source));
+    }
+
+    @Test
+    void stoppedServicesRaiseAlarms() {
+        boolean[] xmpp = {true};
+        String[] relay = {null};
+        ServiceNotRunningAlarms source = new ServiceNotRunningAlarms("xmpp1", () -> xmpp[0], () -> relay[0]);
+        assertEquals("[]", types(source));
+        xmpp[0] = false;
+        relay[0] = "TURN server not running: port 3478 is taken";
+        assertEquals("[xmppDisabled serviceUnavailable, turnStopped serviceUnavailable]", types(source));
+    }
+
+    @Test
+    void aDiskThatFillsUp(@TempDir Path data) {
+        assertEquals("[]", types(new HostAlarms("xmpp1", () -> new HostResources(data, 1L << 40, 100, 1024))));
+        assertEquals(
+                "[diskFull error, fileDescriptorsUsed error]",
+                types(new HostAlarms("xmpp1", () -> new HostResources(data, 100 << 20, 1000, 1024))));
+    }
+
+    @Test
+    void unknownUserFromPrivateNetworkRaisesAlarm() {
+        for (String near : List.of("10.61.7.20", "127.0.0.1", "fd00::20")) {
+            RelayEventLogger journal = new RelayEventLogger(() -> now.toEpochMilli());
+            TransportAddress client = TransportAddress.of(new InetSocketAddress(near, 4000));
+            journal.refused(new FiveTuple(client, client, Transport.UDP), "brigde", RelayRefusal.UNKNOWN_USER, "");
+            List<Alarm> alarms = new RelayAlarms(journal, this::now).now();
+            assertEquals(1, alarms.size(), near);
+            assertTrue(alarms.get(0).description().contains("has refused the user \"brigde\" at "), alarms::toString);
+        }
+    }
+
+    @Test
+    void unusableExternalRelayRaisesAlarm(@TempDir Path data) throws Exception {
+        ExternalTurnServerStore relays = new ExternalTurnServerStore(new LocalTables());
+        try (ExternalTurnAlarms source = new ExternalTurnAlarms(relays, this)) {
+            ExternalTurnServer relay;
+            try (LoopbackRelay running = new LoopbackRelay(data)) {
+                Map<Field, String> values = Map.of(
+                        Field.SERVER_ADDRESS, "127.0.0.1",
+                        Field.TCP_PORT, Integer.toString(running.port()),
+                        Field.USERNAME, "bench",
+                        Field.PASSWORD, "secret");
+                relay = relays.add(values).toCompletableFuture().get(10, TimeUnit.SECONDS);
+                source.check();
+                assertEquals("[]", types(source));
+                relays.change(relay.id(), Map.of(Field.PASSWORD, "wrong"));
+                source.check();
+                assertEquals("[turnCredentialsRefused authenticationFailure]", types(source));
+            }
+            source.check();
+            assertEquals("[turnServerUnavailable connectFailure]", types(source));
+            assertEquals(relay.id(), source.now().get(0).about());
+        }
+    }
+
+    @Test
+    void callBridgesThatCannotConnect() throws Exception {
+        ReplicatedCallBridgeStore callBridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
+        callBridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
+        BridgeAlarms source = ofBridges(callBridges, new LocalDirectory(), journal);
+        InetSocketAddress peer = new InetSocketAddress("192.0.2.7", 4000);
+        journal.ofComponents().refused(peer, "cb2.example.com", "unknown-callbridge", "there is none of this name");
+        assertEquals("[]", types(source), "an unknown call bridge raises no alarm at first");
+        journal.refused(peer, "cb1.example.com", "tls-required", "the client does not start TLS first");
+        assertEquals("[]", types(source), "a client can claim any name");
+        journal.ofComponents().refused(peer, "cb1.example.com", "wrong-secret", "it used another secret");
+        assertEquals("[xmppRegistrationFailure authenticationFailure]", types(source));
+        assertTrue(source.now().get(0).description().endsWith("at 192.0.2.7 cannot connect: it used another secret"));
+        now = now.plus(Duration.ofMinutes(11));
+        assertEquals("[]", types(source));
+    }
+
+    @Test
+    void aSecretThatWasCorrected() throws Exception {
+        ReplicatedCallBridgeStore callBridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
+        callBridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
+        LocalDirectory directory = new LocalDirectory();
+        BridgeAlarms source = ofBridges(callBridges, directory, journal);
+        InetSocketAddress peer = new InetSocketAddress("192.0.2.7", 4000);
+        String refused = "[xmppRegistrationFailure authenticationFailure]";
+        journal.ofComponents().refused(peer, "cb1.example.com", "wrong-secret", "it used another secret");
+        assertEquals(refused, types(source));
+
+        now = now.plusSeconds(1);
+        directory.attach("cb1.example.com", "one").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        directory.detach("cb1.example.com", "one").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        assertEquals("[]", types(source), "the call bridge has connected since");
+
+        now = now.plusSeconds(1);
+        journal.ofComponents().refused(peer, "cb1.example.com", "wrong-secret", "it used another secret");
+        assertEquals(refused, types(source));
+        now = now.plusSeconds(1);
+        callBridges.del("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        callBridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        assertEquals("[]", types(source), "the new secret has not been tried");
+    }
+
+    @Test
+    void unknownCallBridgesRaiseAlarms() throws Exception {
+        ReplicatedCallBridgeStore callBridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
+        LocalDirectory directory = new LocalDirectory();
+        LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
+        BridgeAlarms source = ofBridges(callBridges, directory, journal);
+        InetSocketAddress peer = new InetSocketAddress("192.0.2.7", 4000);
+        for (int i = 0; i < 3; i++) {
+            assertEquals("[]", types(source), "a few attempts raise no alarm");
+            now = now.plusSeconds(10);
+            journal.ofComponents().refused(peer, null, "tls-required", "it came without TLS");
+            journal.ofComponents().refused(peer, "cb4.example.com", "no-call-bridge", "no call bridge is named cb4");
+            journal.ofComponents()
+                    .refused(peer, "cb1.exmaple.com", "unknown-domain", "a component connects below example.com");
+            journal.refused(peer, "bob@exmaple.com", "unknown-domain", "the client wants another domain");
+            journal.refused(peer, null, "tls-required", "a client at the same address is counted apart");
+        }
+        assertEquals(
+                List.of("\"cb1.exmaple.com\" at 192.0.2.7", "\"cb4.example.com\" at 192.0.2.7", "192.0.2.7"),
+                source.now().stream().map(Alarm::about).sorted().toList());
+
+        callBridges.add("cb4").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        assertEquals(2, source.now().size(), "the call bridge has been added");
+        now = now.plusSeconds(1);
+        directory.attach("cb4.example.com", "one").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        assertEquals("[]", types(source), "the connected call bridge may be any of the unknown ones");
+        now = now.plusSeconds(1);
+        journal.ofComponents().refused(peer, null, "tls-required", "it came without TLS");
+        assertEquals("[xmppComponentRefused authenticationFailure]", types(source));
+
+        now = now.plus(Duration.ofDays(1));
+        for (String expected : List.of("[]", "[]", "[xmppComponentRefused authenticationFailure]")) {
+            now = now.plusSeconds(10);
+            journal.ofComponents().refused(peer, null, "tls-required", "it came without TLS");
+            assertEquals(expected, types(source), "old refusals are ignored");
+        }
+    }
+
+    @Test
+    void expiringCertificateRaisesAlarm() {
+        CertificateAlarms source = new CertificateAlarms(List.of(() -> List.of(new CertificateProblem(
+                CertificateProblem.Kind.ENDING, "example.net", "it ends in 5 days", "install another"))));
+        assertEquals(
+                List.of(new Alarm("certificateEnding", "example.net", "error", "it ends in 5 days", "install another")),
+                source.now());
+    }
+
+    private BridgeAlarms ofBridges(
+            ReplicatedCallBridgeStore callBridges, LocalDirectory directory, LoginJournal journal) {
+        BridgeLoginRecoveryTracker settled = new BridgeLoginRecoveryTracker(callBridges, directory, this::now);
+        return new BridgeAlarms(
+                callBridges, () -> List.of("example.com"), directory, journal::refusals, settled, this::now);
+    }
+
+    @Test
+    void failingSourceRaisesAlarmAndHidesNoOthers() {
+        Alarm alarm = new Alarm("type", "about", "error", "words", "cure");
+        AlarmTracker.Source broken = () -> {
+            throw new IllegalStateException("broken");
+        };
+        AlarmTracker alarms = new AlarmTracker(List.of(broken, () -> List.of(alarm)), this);
+        assertEquals(
+                List.of(Alarm.TASK_FAILING, "type"),
+                alarms.active().stream().map(each -> each.alarm().type()).toList());
+    }
+}

@@ -1,0 +1,79 @@
+package org.trestle.operations.diagnostics.alarms;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.trestle.admin.alarm.Alarm;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.budget.LimitedResource;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.cluster.time.SystemTimers;
+
+final class ResourceAlarmsTest {
+    private static final long MIB = 1 << 20;
+
+    private final MeterRegistry registry = new SimpleMeterRegistry();
+    private final AtomicLong nanos = new AtomicLong();
+    private final ResourceBudget budget = new ResourceBudget(LimitedResource.STATE, 100 * MIB, registry);
+    private final ResourceBudgetAlarms budgets = new ResourceBudgetAlarms("node1", registry, nanos::get);
+    private final BackgroundTaskAlarms tasks = new BackgroundTaskAlarms("node1", registry);
+
+    @Test
+    void aBudgetHasAnAlarmWhileItIsNearlyFull() {
+        budget.acquire(80 * MIB - 1);
+        assertEquals(List.of(), budgets.now());
+        budget.acquire(1);
+        assertEquals(
+                List.of("node1: the budget for the replicated state is nearly full (state: 80 MiB of 100 MiB in use)"),
+                budgets.now().stream().map(Alarm::description).toList());
+        budget.release(1);
+        assertEquals(List.of(), budgets.now());
+    }
+
+    @Test
+    void aRefusalRaisesTheAlarmForOneMinute() {
+        assertFalse(budget.tryAcquire(51 * MIB, Priority.UNAUTHENTICATED));
+        assertTrue(budgets.now().get(0).description().contains("has refused requests"));
+        nanos.addAndGet(Duration.ofSeconds(59).toNanos());
+        assertEquals(1, budgets.now().size());
+        nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+        assertEquals(List.of(), budgets.now());
+        budget.recordRefusal();
+        assertEquals(1, budgets.now().size());
+    }
+
+    @Test
+    void aTaskHasAnAlarmFromAFailureUntilTheNextSuccess() {
+        BackgroundTaskHealth cleanup = new BackgroundTaskHealth("cleanup", registry);
+        assertEquals(List.of(), tasks.now());
+        cleanup.watch(CompletableFuture.failedFuture(new IOException("the disk is full")));
+        assertEquals(
+                List.of("node1/cleanup"), tasks.now().stream().map(Alarm::about).toList());
+        cleanup.watch(CompletableFuture.completedFuture(null));
+        assertEquals(List.of(), tasks.now());
+    }
+
+    @Test
+    void aTimerTaskThatThrowsRaisesAnAlarm() {
+        EmbeddedChannel channel = new EmbeddedChannel();
+        new SystemTimers(channel.eventLoop(), new BackgroundTaskHealth("timers", registry)::failed)
+                .on(channel.eventLoop())
+                .after(Duration.ZERO, () -> {
+                    throw new IllegalStateException("deliberate failure");
+                });
+        channel.runPendingTasks();
+        assertEquals(
+                List.of("node1/timers"), tasks.now().stream().map(Alarm::about).toList());
+    }
+}

@@ -1,0 +1,41 @@
+package org.trestle.operations.diagnostics.doctor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class DataDirectoryCheckTest {
+    @TempDir
+    Path data;
+
+    @BeforeEach
+    void directoryOwnedByAUserOtherThanRoot() throws IOException {
+        if (Files.getOwner(data).getName().equals("root")) {
+            Files.setOwner(
+                    data, data.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody"));
+        }
+        Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx------"));
+    }
+
+    @Test
+    void aUserWithoutAccessLearnsWhoOwnsTheDirectory() throws IOException {
+        assertNull(DataDirectoryCheck.hiddenBy(data, true));
+        assertEquals(Files.getOwner(data).getName(), DataDirectoryCheck.hiddenBy(data, false));
+        assertEquals(List.of(), DataDirectoryCheck.findings(data));
+    }
+
+    @Test
+    void filesThatTheOwnerCannotAccessAreReported() throws IOException {
+        Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("---------"));
+        assertNull(DataDirectoryCheck.hiddenBy(data, false));
+        Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx------"));
+    }
+}

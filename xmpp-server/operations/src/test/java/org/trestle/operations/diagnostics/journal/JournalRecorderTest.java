@@ -1,0 +1,109 @@
+package org.trestle.operations.diagnostics.journal;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.ClusterSessionDirectory.Cause;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.sim.SimTimers;
+
+/** Tests how call bridge connections and disconnections in the session directory are recorded. */
+final class JournalRecorderTest {
+    private static final NodeId ONE = new NodeId("1f00000000000001");
+    private static final NodeId TWO = new NodeId("2f00000000000002");
+    private static final String BRIDGE = "cb1.example.com";
+
+    private final Map<String, ComponentConnectionEntry> active = new HashMap<>();
+    private final SimTimers timers = new SimTimers();
+    private final Instant start = timers.now();
+    private final List<JournalEntry> noted = new ArrayList<>();
+    private boolean serving = true;
+    private final JournalRecorder recorder =
+            new JournalRecorder(cluster(), node -> "xmpp" + node.value().charAt(0), timers, noted::add);
+
+    private Cluster cluster() {
+        ClusterSessionDirectory directory = (ClusterSessionDirectory) Proxy.newProxyInstance(
+                JournalRecorderTest.class.getClassLoader(),
+                new Class<?>[] {ClusterSessionDirectory.class},
+                (proxy, method, arguments) -> active.get((String) arguments[0]));
+        return (Cluster) Proxy.newProxyInstance(
+                JournalRecorderTest.class.getClassLoader(),
+                new Class<?>[] {Cluster.class},
+                (proxy, method, arguments) -> method.getName().equals("directory") ? directory : (Object) serving);
+    }
+
+    private void connects(NodeId node, long index) {
+        ComponentConnectionEntry attachment = new ComponentConnectionEntry(BRIDGE, node, "c" + index, index);
+        active.put(BRIDGE, attachment);
+        recorder.attached(attachment);
+    }
+
+    private void leaves(Cause cause, @Nullable ComponentConnectionEntry standby) {
+        ComponentConnectionEntry gone = active.remove(BRIDGE);
+        if (standby != null) {
+            active.put(BRIDGE, standby);
+        }
+        recorder.detached(gone, cause);
+        timers.advance(Duration.ofMillis(700));
+    }
+
+    @Test
+    void aCallBridgeThatChangesItsNodeIsRecordedAsMoved() {
+        connects(ONE, 5);
+        leaves(Cause.CLOSED, null);
+        connects(TWO, 9);
+        leaves(Cause.CLOSED, null);
+        connects(TWO, 12); // only the call bridge was restarted
+        assertEquals(
+                List.of(new BridgeFailoverJournalEntry(
+                        BRIDGE, "5>9", start.plusMillis(700), "xmpp1", "xmpp2", Duration.ofMillis(700))),
+                noted);
+    }
+
+    @Test
+    void aCallBridgeThatLosesItsNodeIsAbsentUntilItReconnects() {
+        connects(ONE, 5);
+        leaves(Cause.NODE_LOST, null);
+        connects(ONE, 9);
+        BridgeFailoverJournalEntry lost = new BridgeFailoverJournalEntry(BRIDGE, "5>", start, "xmpp1", null, null);
+        BridgeFailoverJournalEntry back = new BridgeFailoverJournalEntry(
+                BRIDGE, "5>9", start.plusMillis(700), "xmpp1", "xmpp1", Duration.ofMillis(700));
+        assertEquals(List.of(lost, back), noted);
+        assertEquals(
+                1,
+                new Timeline(List.of(new LeaderElectionJournalEntry(1, "", "", start, null, null, null), lost, back))
+                        .summaries(Instant.MIN, 1)
+                        .get(0)
+                        .events()
+                        .size());
+    }
+
+    @Test
+    void aStandbyTakesOverAtOnce() {
+        connects(ONE, 5);
+        ComponentConnectionEntry standby = active.get(BRIDGE);
+        connects(TWO, 9);
+        leaves(Cause.NODE_LOST, standby);
+        assertEquals(new BridgeFailoverJournalEntry(BRIDGE, "9>5", start, "xmpp2", "xmpp1", null), noted.get(1));
+    }
+
+    @Test
+    void eventsReplayedAfterAStartAreNotRecorded() {
+        serving = false;
+        connects(ONE, 5);
+        leaves(Cause.NODE_LOST, null);
+        connects(TWO, 9);
+        assertEquals(List.of(), noted);
+    }
+}

@@ -1,0 +1,194 @@
+package org.trestle.operations.dns;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.trestle.admin.dns.DnsResolver;
+import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
+import org.trestle.operations.dns.ExpectedRecords.Node;
+import org.trestle.runtime.console.DiagnosticFinding;
+import org.trestle.runtime.console.HealthCheckCategory;
+import org.trestle.runtime.settings.LocalDnsSettings;
+
+/** Tests that each common mistake in DNS records produces exactly its own finding. */
+final class DnsLinterTest {
+    private static final ClusterTopology SITE = new ClusterTopology(
+            List.of("example.com"),
+            List.of(
+                    new Node("xmpp1", "10.61.7.1", 5222, null),
+                    new Node("xmpp2", "10.61.7.2", 5222, null),
+                    new Node("xmpp3", "10.61.7.3", 5222, null)),
+            5223,
+            0,
+            8443);
+
+    private static List<DiagnosticFinding> findings(FakeZones zones) {
+        return findings(SITE, zones);
+    }
+
+    private static List<DiagnosticFinding> findings(ClusterTopology site, FakeZones zones) {
+        DnsResolver resolver = zones.resolver(() -> LocalDnsSettings.SYSTEM_DEFAULT);
+        SrvRepliesByResolver survey = SrvRepliesByResolver.of(resolver, ExpectedRecords.services(site))
+                .toCompletableFuture()
+                .join();
+        Map<String, Set<InetAddress>> nodes = ClusterDnsTopologyProvider.addresses(site, resolver);
+        return DnsLinter.findings(survey, ExpectedRecords.lines(site), nodes);
+    }
+
+    private static void only(FakeZones zones, Set<HealthCheckCategory> stops, String... parts) {
+        List<DiagnosticFinding> found = findings(zones);
+        assertEquals(1, found.size(), () -> found.toString());
+        assertEquals(stops, found.get(0).stops());
+        for (String part : parts) {
+            assertTrue(
+                    (found.get(0).description() + "\n" + found.get(0).remedy()).contains(part), () -> found.toString());
+        }
+    }
+
+    @Test
+    void correctZoneHasNoFindings() {
+        assertEquals(List.of(), findings(new FakeZones().server("10.0.0.53", FakeZones.correctZone())));
+    }
+
+    @Test
+    void recordsThatAreMissing() {
+        only(
+                new FakeZones().server("10.0.0.53", FakeZones.correctZone("_xmpp-component.*", "")),
+                Set.of(HealthCheckCategory.BRIDGES),
+                "_xmpp-component._tcp.example.com has no SRV record: the resolver 10.0.0.53 says NXDOMAIN",
+                "300 IN SRV  0 1 5223 xmpp3.example.com.");
+    }
+
+    @Test
+    void clientsFallBackToTheDomainAddress() {
+        String[] zone =
+                FakeZones.correctZone("_xmpp-client.*xmpp1.*", "example.com. 300 IN A 10.61.7.1", "_xmpp-client.*", "");
+        only(new FakeZones().server("10.0.0.53", zone), Set.of(), "clients know only 10.61.7.1 ");
+    }
+
+    @Test
+    void oneWrongPortAmongRightOnes() {
+        only(
+                new FakeZones().server("10.0.0.53", FakeZones.correctZone("5223 xmpp2", "5222 xmpp2")),
+                Set.of(),
+                "(0 1 5222 xmpp2.example.com) names port 5222, which should be 5223");
+    }
+
+    @Test
+    void recordsMayNameTheSharedPortAlone() {
+        ClusterTopology site = new ClusterTopology(SITE.domains(), SITE.nodes(), 5223, 443, 8443);
+        assertEquals(
+                List.of(),
+                findings(site, new FakeZones().server("10.0.0.53", FakeZones.correctZone(" 5222 ", " 443 "))));
+    }
+
+    @Test
+    void directTlsRecordsSufficeForLogins() {
+        only(
+                new FakeZones().server("10.0.0.53", FakeZones.correctZone("_xmpp-client", "_xmpps-client")),
+                Set.of(),
+                "only clients that use direct TLS");
+    }
+
+    @Test
+    void onlyWrongPorts() {
+        List<DiagnosticFinding> found =
+                findings(new FakeZones().server("10.0.0.53", FakeZones.correctZone(" 5222 ", " 5209 ")));
+        assertEquals(3, found.size());
+        found.forEach(each -> assertEquals(Set.of(HealthCheckCategory.LOGINS), each.stops()));
+    }
+
+    @Test
+    void aTargetWithoutAnAddress() {
+        only(
+                new FakeZones().server("10.0.0.53", FakeZones.correctZone("xmpp3.example.com. 300 IN A.*", "")),
+                Set.of(),
+                "names a host that has no address: xmpp3.example.com",
+                "300 IN A    10.61.7.3");
+    }
+
+    @Test
+    void aTargetThatIsAnAlias() {
+        String[] zone = FakeZones.correctZone(
+                "^xmpp3.example.com. 300 IN A.*", "xmpp3.example.com. 300 IN CNAME xmpp2.example.com.");
+        only(new FakeZones().server("10.0.0.53", zone), Set.of(), "names an alias (CNAME)");
+    }
+
+    @Test
+    void aTargetElsewhere() {
+        only(
+                new FakeZones().server("10.0.0.53", FakeZones.correctZone("A 10.61.7.3", "A 203.0.113.9")),
+                Set.of(),
+                "leads to 203.0.113.9, which is not a known address of any node of this cluster");
+    }
+
+    @Test
+    void aNodeThatIsLeftOut() {
+        only(
+                new FakeZones().server("10.0.0.53", FakeZones.correctZone("_xmpp-client.*xmpp3.*", "")),
+                Set.of(),
+                "no record of _xmpp-client._tcp.example.com leads to xmpp3");
+    }
+
+    @Test
+    void aTtlOfADay() {
+        only(
+                new FakeZones()
+                        .server(
+                                "10.0.0.53",
+                                FakeZones.correctZone(
+                                        "_xmpp-client._tcp.example.com. 300", "_xmpp-client._tcp.example.com. 86400")),
+                Set.of(),
+                "_xmpp-client._tcp.example.com may be cached for 1 d 0 h (TTL 86400)",
+                "TTL of 300");
+    }
+
+    @Test
+    void aResolverWithAStaleAnswer() {
+        only(
+                new FakeZones()
+                        .server("10.0.0.53", FakeZones.correctZone())
+                        .server("10.0.1.53", FakeZones.correctZone("_xmpp-client.*xmpp3.*", "")),
+                Set.of(),
+                "resolvers disagree about _xmpp-client._tcp.example.com: 10.0.0.53 says",
+                "10.0.1.53 says",
+                "; 10.0.1.53 has a stale answer, and caches it for up to 5 min",
+                "flush the cache of that resolver");
+    }
+
+    @Test
+    void anUnreachableResolver() {
+        FakeZones zones =
+                new FakeZones().server("10.0.0.53", FakeZones.correctZone()).silent("10.0.1.53");
+        only(zones, Set.of(), "the resolver 10.0.1.53 does not answer", "check that it is running");
+    }
+
+    @Test
+    void aResolverThatRefuses() {
+        FakeZones zones = new FakeZones()
+                .server("10.0.0.53", FakeZones.correctZone())
+                .server("10.0.1.53")
+                .failing("10.0.1.53", 99);
+        only(
+                zones,
+                Set.of(),
+                "the resolver 10.0.1.53 answers every query with SERVFAIL",
+                "allow this host to query it");
+    }
+
+    @Test
+    void aResolverThatFailsIntermittently() {
+        only(
+                new FakeZones()
+                        .server("10.0.0.53", FakeZones.correctZone())
+                        .server("10.0.1.53", FakeZones.correctZone())
+                        .failing("10.0.1.53", 2),
+                Set.of(),
+                "the resolver 10.0.1.53 fails intermittently: 2 of 4 queries for _xmpp-client._tcp.example.com (SERVFAIL)");
+    }
+}

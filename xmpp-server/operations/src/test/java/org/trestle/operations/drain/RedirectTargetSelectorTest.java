@@ -1,0 +1,82 @@
+package org.trestle.operations.drain;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.net.InetSocketAddress;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.net.peer.ConnectionPeer.Path;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamRedirector;
+
+final class RedirectTargetSelectorTest {
+    private static final ConnectionPeer OUTSIDE = peer("203.0.113.7", 5222, Path.DIRECT);
+    private static final ConnectionPeer INSIDE = peer("10.0.0.77", 5222, Path.DIRECT);
+
+    private static ConnectionPeer peer(String address, int port, Path path) {
+        return new ConnectionPeer(
+                new InetSocketAddress(address, 40000), new InetSocketAddress("10.0.0.1", port), path, null);
+    }
+
+    private static RedirectTargetSelector nodes(String address, @Nullable String publicName) {
+        return new RedirectTargetSelector(
+                List.of(new RedirectTargetSelector.Target(new NodeAddress(address, 5222), publicName, 5223, 443)), 443);
+    }
+
+    @Test
+    void withoutPublicNameClientsAreAskedToReconnect() {
+        RedirectTargetSelector nodes = nodes("10.0.0.2", null);
+        StreamRedirector redirector = new StreamRedirector(nodes::hasNodes, nodes::forClient);
+        assertTrue(redirector.hasTargets(), "the drain must proceed");
+        assertEquals(
+                StreamError.Condition.SYSTEM_SHUTDOWN, redirector.next(OUTSIDE).condition());
+        assertEquals(
+                StreamError.Condition.SYSTEM_SHUTDOWN, redirector.next(INSIDE).condition());
+    }
+
+    @Test
+    void clientKeepsItsPort() {
+        RedirectTargetSelector nodes = nodes("10.0.0.2", "xmpp2.example.com");
+        assertEquals(List.of("xmpp2.example.com:5222"), nodes.forClient(OUTSIDE));
+        assertEquals(List.of("xmpp2.example.com:443"), nodes.forClient(peer("203.0.113.7", 443, Path.DIRECT)));
+        assertEquals(List.of("xmpp2.example.com:15222"), nodes.forClient(peer("203.0.113.7", 15222, Path.BALANCER)));
+    }
+
+    @Test
+    void onlyInsideComponentsGetNodeAddresses() {
+        assertEquals(List.of("10.0.0.2:5223"), nodes("10.0.0.2", "b.example").forComponent(INSIDE));
+        assertEquals(List.of("b.example:5223"), nodes("10.0.0.2", "b.example").forComponent(OUTSIDE));
+        assertEquals(List.of(), nodes("10.0.0.2", null).forComponent(peer("10.0.0.77", 5223, Path.BALANCER)));
+        assertEquals(List.of(), nodes("trestle-1.trestle.default.svc", null).forComponent(INSIDE));
+    }
+
+    @Test
+    void outsideClientNeverGetsAnInternalHost() {
+        for (String host : List.of(
+                "10.0.0.2",
+                "192.168.1.2:5222",
+                "[fd00::2]:5222",
+                "fd00::2",
+                "node2",
+                "a.b.svc.cluster.local.:5222",
+                "A.B.SVC")) {
+            assertNull(StreamRedirector.to(host).next(OUTSIDE).host(), host);
+            assertEquals(host, StreamRedirector.to(host).next(INSIDE).host());
+        }
+        for (String host : List.of("203.0.113.2:5222", "[2001:db8::2]:5222", "svc.example.com")) {
+            assertEquals(host, StreamRedirector.to(host).next(OUTSIDE).host());
+        }
+        assertEquals(List.of(), nodes("10.0.0.2", "10.0.0.2").forClient(OUTSIDE));
+    }
+
+    @Test
+    void clientOfEdgeIsNeverRedirected() {
+        ConnectionPeer tunnelled = ConnectionPeer.throughEdge("dmz", OUTSIDE.client(), OUTSIDE.server());
+        assertNull(StreamRedirector.to("xmpp2.example.com").next(tunnelled).host());
+    }
+}

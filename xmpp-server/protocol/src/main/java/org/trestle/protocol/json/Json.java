@@ -1,0 +1,135 @@
+package org.trestle.protocol.json;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Reads and writes the JSON in stanzas, and in rows that store data from clients. */
+public final class Json {
+    private static final JsonFactory FACTORY = new JsonFactory();
+    private static final int MAX_DEPTH = 20;
+
+    /** A callback that writes the name/value pairs of a JSON object. */
+    @FunctionalInterface
+    public interface Members {
+        void write(JsonGenerator json) throws IOException;
+    }
+
+    private Json() {}
+
+    /** Serializes one object. */
+    public static String object(Members members) {
+        return text(json -> {
+            json.writeStartObject();
+            members.write(json);
+            json.writeEndObject();
+        });
+    }
+
+    /**
+     * Returns a mutable object that preserves the order of its members. The arguments alternate between names and
+     * values.
+     */
+    public static Map<String, @Nullable Object> of(Object... namesAndValues) {
+        Map<String, @Nullable Object> object = new LinkedHashMap<>();
+        for (int i = 0; i < namesAndValues.length; i += 2) {
+            object.put(namesAndValues[i].toString(), namesAndValues[i + 1]);
+        }
+        return object;
+    }
+
+    /** Copies a parsed JSON object into a map with string keys. */
+    public static Map<String, @Nullable Object> of(Map<?, ?> read) {
+        Map<String, @Nullable Object> object = new LinkedHashMap<>();
+        read.forEach((name, value) -> object.put(String.valueOf(name), value));
+        return object;
+    }
+
+    /** Serializes a value that consists of the types that {@link #read} returns. */
+    public static String text(@Nullable Object value) {
+        return text(json -> write(json, value));
+    }
+
+    private static String text(Members content) {
+        StringWriter text = new StringWriter();
+        try (JsonGenerator json = FACTORY.createGenerator(text)) {
+            content.write(json);
+        } catch (IOException inMemory) {
+            throw new IllegalStateException(inMemory);
+        }
+        return text.toString();
+    }
+
+    public static void write(JsonGenerator json, @Nullable Object value) throws IOException {
+        if (value instanceof Map<?, ?> object) {
+            json.writeStartObject();
+            for (Map.Entry<?, ?> each : object.entrySet()) {
+                json.writeFieldName(String.valueOf(each.getKey()));
+                write(json, each.getValue());
+            }
+            json.writeEndObject();
+        } else if (value instanceof List<?> array) {
+            json.writeStartArray();
+            for (Object each : array) {
+                write(json, each);
+            }
+            json.writeEndArray();
+        } else if (value instanceof Number number) {
+            json.writeNumber(number.toString());
+        } else if (value instanceof Boolean flag) {
+            json.writeBoolean(flag);
+        } else if (value == null) {
+            json.writeNull();
+        } else {
+            json.writeString(value.toString());
+        }
+    }
+
+    /** Parses an object. Returns null if the text is not a JSON object or is nested too deeply. */
+    public static @Nullable Map<String, @Nullable Object> read(String text) {
+        try (JsonParser json = FACTORY.createParser(text)) {
+            return json.nextToken() == JsonToken.START_OBJECT ? object(json, 1) : null;
+        } catch (IOException notJson) {
+            return null;
+        }
+    }
+
+    private static @Nullable Object value(JsonParser json, int depth) throws IOException {
+        if (depth > MAX_DEPTH) {
+            throw new IOException("JSON is nested too deeply");
+        }
+        return switch (json.currentToken()) {
+            case START_OBJECT -> object(json, depth + 1);
+            case START_ARRAY -> {
+                List<@Nullable Object> array = new ArrayList<>();
+                while (json.nextToken() != JsonToken.END_ARRAY) {
+                    array.add(value(json, depth + 1));
+                }
+                yield array;
+            }
+            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> json.getNumberValue();
+            case VALUE_TRUE -> true;
+            case VALUE_FALSE -> false;
+            case VALUE_NULL -> null;
+            default -> json.getText();
+        };
+    }
+
+    private static Map<String, @Nullable Object> object(JsonParser json, int depth) throws IOException {
+        Map<String, @Nullable Object> object = new LinkedHashMap<>();
+        while (json.nextToken() != JsonToken.END_OBJECT) {
+            String name = json.currentName();
+            json.nextToken();
+            object.put(name, value(json, depth));
+        }
+        return object;
+    }
+}

@@ -1,0 +1,205 @@
+package org.trestle.runtime.config;
+
+import io.netty.util.NetUtil;
+import java.io.IOException;
+import java.net.IDN;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.net.ServerTls;
+
+/**
+ * The options that all parts of a node use: its data directory, its identity, its ports and its TLS settings.
+ *
+ * @param data the data directory
+ * @param domain the initial domain of a new node, or null
+ * @param console the maximum number of concurrent console commands
+ */
+public record NodeConfig(
+        Path data,
+        @Nullable String domain,
+        Identity node,
+        Listen listen,
+        Tls tls,
+        ServerTls.Provider tlsProvider,
+        int console,
+        Log log) {
+    /**
+     * The name and addresses that the node advertises.
+     *
+     * @param client the address for clients
+     * @param cluster the address for other nodes
+     * @param publicName the name at which clients on every network reach the node, or null
+     * @param webPort the port at which browsers reach HTTPS
+     */
+    public record Identity(
+            String name,
+            NodeAddress client,
+            NodeAddress cluster,
+            @Nullable String publicName,
+            int webPort) {}
+
+    /**
+     * The address and ports on which the node listens.
+     *
+     * @param web the HTTPS port, or 0 if there is none
+     * @param shared the port that HTTPS, XMPP and TURN share, or 0 if there is none
+     * @param http the plain HTTP port, or 0 if there is none
+     * @param server the port for other XMPP servers, or 0 if this node only connects to them
+     */
+    public record Listen(
+            String address, int client, int component, int cluster, int web, int shared, int http, int server) {}
+
+    /** PEM files. The key and the certificate are either both set or both null. */
+    public record Tls(
+            @Nullable Path key,
+            @Nullable Path certificate,
+            @Nullable Path bundle) {
+
+        /** Returns the files that are configured. */
+        public List<Path> files() {
+            return Stream.of(key, certificate, bundle).filter(Objects::nonNull).toList();
+        }
+    }
+
+    public record Log(LogLevel level, LogFormat format) {
+        public static Log read(Options options) throws ConfigurationException {
+            return new Log(
+                    options.choice("trestle.log.level", LogLevel.class),
+                    options.choice("trestle.log.format", LogFormat.class));
+        }
+    }
+
+    /** The format of log lines. */
+    public enum LogFormat {
+        TEXT,
+        JSON
+    }
+
+    /** The minimum level of logged messages. */
+    public enum LogLevel {
+        ERROR,
+        WARN,
+        INFO,
+        DEBUG,
+        TRACE
+    }
+
+    /**
+     * Reads and validates the general options.
+     *
+     * @param data the data directory from the command line, which overrides the one in the file, or null
+     */
+    public static NodeConfig read(Options options, @Nullable Path data) throws ConfigurationException {
+        Listen listen = new Listen(
+                options.text("trestle.listen.address"),
+                options.port("trestle.listen.client"),
+                options.port("trestle.listen.component"),
+                options.port("trestle.listen.cluster"),
+                options.portOr("trestle.listen.web", 0),
+                options.portOr("trestle.listen.shared", 0),
+                options.portOr("trestle.listen.http", 0),
+                options.portOr("trestle.listen.server", 0));
+        return new NodeConfig(
+                data != null ? data.toAbsolutePath().normalize() : options.path("trestle.data"),
+                domain(options),
+                identity(options, listen),
+                listen,
+                options.keyAndCertificate("trestle.tls."),
+                options.choice("trestle.tls.provider", ServerTls.Provider.class),
+                options.count("trestle.limits.console", 1, 64),
+                Log.read(options));
+    }
+
+    private static @Nullable String domain(Options options) throws ConfigurationException {
+        String text = options.textOrNull("trestle.domain");
+        try {
+            return text == null ? null : DomainName.of(text);
+        } catch (IllegalArgumentException failure) {
+            throw options.invalid("trestle.domain", "a domain, such as example.com" + failure.getMessage());
+        }
+    }
+
+    private static Identity identity(Options options, Listen listen) throws ConfigurationException {
+        String name =
+                Optional.ofNullable(options.textOrNull("trestle.node.name")).orElseGet(NodeConfig::hostName);
+        String address = Optional.ofNullable(options.textOrNull("trestle.node.address"))
+                .orElseGet(() -> reachable(listen.address()));
+        try {
+            return new Identity(
+                    name,
+                    new NodeAddress(address, options.portOr("trestle.node.client-port", listen.client())),
+                    new NodeAddress(address, options.portOr("trestle.node.cluster-port", listen.cluster())),
+                    publicName(options),
+                    options.portOr("trestle.node.web-port", listen.shared() == 0 ? listen.web() : listen.shared()));
+        } catch (IllegalArgumentException notAHost) {
+            throw options.invalid("trestle.node.address", "an address or host name without a port");
+        }
+    }
+
+    private static @Nullable String publicName(Options options) throws ConfigurationException {
+        String text = options.textOrNull("trestle.node.public-name");
+        if (text == null || text.isEmpty()) {
+            return null;
+        }
+        if (NetUtil.isValidIpV6Address(text)) {
+            return text.replaceAll("[\\[\\]]", "");
+        }
+        try {
+            return IDN.toASCII(text, IDN.USE_STD3_ASCII_RULES).toLowerCase(Locale.ROOT);
+        } catch (IllegalArgumentException notAHost) {
+            throw options.invalid(
+                    "trestle.node.public-name",
+                    "a host name or address without a scheme or port, such as xmpp1.example.com");
+        }
+    }
+
+    private static String hostName() {
+        try {
+            return InetAddress.getLocalHost().getHostName();
+        } catch (UnknownHostException unresolvable) {
+            return Optional.ofNullable(System.getenv("HOSTNAME")).orElseGet(NodeConfig::kernelName);
+        }
+    }
+
+    /**
+     * Returns the host name as the kernel reports it, because a system service has no HOSTNAME variable. Each node
+     * needs a distinct name, because responses from other nodes are identified by node name.
+     */
+    private static String kernelName() {
+        try {
+            return Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).get(0);
+        } catch (IOException notLinux) {
+            return "localhost";
+        }
+    }
+
+    /** Returns an address at which other hosts can reach a node that listens on {@code listen}. */
+    private static String reachable(String listen) {
+        if (!listen.equals("0.0.0.0") && !listen.equals("::")) {
+            return listen;
+        }
+        try {
+            return NetworkInterface.networkInterfaces()
+                    .flatMap(NetworkInterface::inetAddresses)
+                    .filter(address -> !address.isLoopbackAddress() && !address.isLinkLocalAddress())
+                    .min(Comparator.comparing(address -> !(address instanceof Inet4Address)))
+                    .map(InetAddress::getHostAddress)
+                    .orElse("127.0.0.1");
+        } catch (SocketException noInterfaces) {
+            return "127.0.0.1";
+        }
+    }
+}

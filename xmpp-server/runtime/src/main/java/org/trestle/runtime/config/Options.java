@@ -1,0 +1,263 @@
+package org.trestle.runtime.config;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigObject;
+import com.typesafe.config.ConfigOrigin;
+import com.typesafe.config.ConfigRenderOptions;
+import com.typesafe.config.ConfigValue;
+import com.typesafe.config.ConfigValueType;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads individual configuration options. An error names the file, line, option, value and expected value. Each
+ * subsystem uses this class to read its own options.
+ */
+public final class Options {
+    private static final int MAX_LENGTH_SHOWN = 60;
+
+    /** The values of these options never appear in messages. */
+    private static final Set<String> SECRETS =
+            Set.of("trestle.turn.users", "trestle.turn.keys", "trestle.bridge.secret");
+
+    /** Matches the user name and password of a URL. */
+    private static final Pattern URL_USER = Pattern.compile("://[^\"]*@");
+
+    /** Matches the path and query of a URL. They are hidden because the full URL of a webhook is a credential. */
+    private static final Pattern URL_PATH = Pattern.compile("(://[^/?\"\\s]+)[/?][^\"\\s]+");
+
+    private final Config config;
+    private final Config given;
+
+    /** @param given the options that the file sets; {@code config} also contains the defaults */
+    Options(Config config, Config given) {
+        this.config = config;
+        this.given = given;
+    }
+
+    /** Returns the options that the file sets, as written. Secrets are hidden, and URLs are cut after the host. */
+    public Map<String, String> given() {
+        Map<String, String> redacted = new TreeMap<>();
+        given.entrySet()
+                .forEach(option -> redacted.put(
+                        option.getKey(),
+                        SECRETS.contains(option.getKey())
+                                ? "(not shown)"
+                                : URL_PATH.matcher(render(option.getValue())).replaceAll("$1/…")));
+        return redacted;
+    }
+
+    /** Formats a value as it is written in the file, without the credentials of a URL. */
+    private static String render(ConfigValue value) {
+        return URL_USER.matcher(value.render(ConfigRenderOptions.concise())).replaceAll("://…@");
+    }
+
+    /** Rejects every option in {@code given} that does not exist in {@code known}. */
+    static void refuseUnknown(ConfigObject given, ConfigObject known, String path) throws ConfigurationException {
+        for (var entry : given.entrySet()) {
+            String name = path.isEmpty() ? entry.getKey() : path + "." + entry.getKey();
+            ConfigValue expected = known.get(entry.getKey());
+            if (expected == null) {
+                List<String> suggestions = SpellingSuggestions.similar(entry.getKey(), known.keySet());
+                String hint = suggestions.isEmpty()
+                        ? "the options in this section are: "
+                                + String.join(
+                                        ", ", known.keySet().stream().sorted().toList())
+                        : "did you mean " + SpellingSuggestions.alternatives(suggestions) + "?";
+                throw new ConfigurationException(
+                        where(entry.getValue().origin()) + "there is no option " + name + "; " + hint);
+            }
+            if (expected instanceof ConfigObject section) {
+                if (!(entry.getValue() instanceof ConfigObject inner)) {
+                    throw invalid(name, entry.getValue(), "a section: " + name + " { … }");
+                }
+                refuseUnknown(inner, section, name);
+            }
+        }
+    }
+
+    public String text(String name) throws ConfigurationException {
+        String text = read(name, "a string", () -> config.getString(name));
+        if (text.isBlank()) {
+            throw invalid(name, value(name), "a non-empty string");
+        }
+        return text;
+    }
+
+    public @Nullable String textOrNull(String name) throws ConfigurationException {
+        return isNull(name) ? null : text(name);
+    }
+
+    /** Returns a path. A relative path is resolved against the directory of the file that sets it. */
+    public Path path(String name) throws ConfigurationException {
+        Path path = read(
+                name,
+                "the name of a file, in ASCII where Java's locale is not UTF-8 (start it with LC_ALL=C.UTF-8)",
+                () -> Path.of(config.getString(name)));
+        String file = value(name).origin().filename();
+        Path parent = file == null ? null : Path.of(file).toAbsolutePath().getParent();
+        return (parent == null ? path.toAbsolutePath() : parent.resolve(path)).normalize();
+    }
+
+    public @Nullable Path pathOrNull(String name) throws ConfigurationException {
+        return isNull(name) ? null : path(name);
+    }
+
+    public int port(String name) throws ConfigurationException {
+        return number(name, "a port, 1 to 65535", 1, 65535);
+    }
+
+    public int portOr(String name, int other) throws ConfigurationException {
+        return isNull(name) ? other : number(name, "a port, 1 to 65535, or null", 1, 65535);
+    }
+
+    public int count(String name, int min, int max) throws ConfigurationException {
+        return number(name, "a number, " + min + " to " + max, min, max);
+    }
+
+    public int bytes(String name, int min, int max) throws ConfigurationException {
+        String expected = "a size, " + min + " to " + max + " bytes, such as 64 KiB";
+        long bytes = read(name, expected, () -> LenientValueParser.bytes(config.getString(name)));
+        if (bytes < min || bytes > max) {
+            throw invalid(name, value(name), expected);
+        }
+        return (int) bytes;
+    }
+
+    public Duration duration(String name, Duration min, Duration max) throws ConfigurationException {
+        String expected =
+                "a time with its unit, " + min.toMillis() + " ms to " + max.toMillis() + " ms, such as 500 ms or 2 s";
+        // Require a unit. HOCON would read a bare number as milliseconds, even if it is quoted or comes from an
+        // environment variable.
+        if (!String.valueOf(value(name).unwrapped()).matches(".*\\p{L}\\s*")) {
+            throw invalid(name, value(name), expected);
+        }
+        Duration duration = read(name, expected, () -> LenientValueParser.duration(config.getString(name)));
+        if (duration.compareTo(min) < 0 || duration.compareTo(max) > 0) {
+            throw invalid(name, value(name), expected);
+        }
+        return duration;
+    }
+
+    /** Returns a number of bytes, which may be 0. */
+    public long size(String name, long max) throws ConfigurationException {
+        String expected = "a size, 0 to " + max + " bytes, such as 512 KiB";
+        long bytes = read(name, expected, () -> LenientValueParser.bytes(config.getString(name)));
+        if (bytes < 0 || bytes > max) {
+            throw invalid(name, value(name), expected);
+        }
+        return bytes;
+    }
+
+    /** Returns the PEM files in the section {@code prefix}. A key and a certificate must be set together. */
+    public NodeConfig.Tls keyAndCertificate(String prefix) throws ConfigurationException {
+        NodeConfig.Tls tls = new NodeConfig.Tls(
+                pathOrNull(prefix + "key"), pathOrNull(prefix + "certificate"), pathOrNull(prefix + "bundle"));
+        if ((tls.key() == null) != (tls.certificate() == null)) {
+            String missing = prefix + (tls.key() == null ? "key" : "certificate");
+            String present = prefix + (tls.key() == null ? "certificate" : "key");
+            throw invalid(present, missing + " as well: a key and a certificate must be set together");
+        }
+        return tls;
+    }
+
+    public boolean flag(String name) throws ConfigurationException {
+        return read(name, "true or false", () -> LenientValueParser.flag(config.getString(name)));
+    }
+
+    public <E extends Enum<E>> E choice(String name, Class<E> type) throws ConfigurationException {
+        List<String> words = java.util.Arrays.stream(type.getEnumConstants())
+                .map(constant -> constant.name().toLowerCase(Locale.ROOT).replace('_', '-'))
+                .toList();
+        String expected = SpellingSuggestions.alternatives(words);
+        return read(
+                name,
+                expected,
+                () -> Enum.valueOf(
+                        type, config.getString(name).toUpperCase(Locale.ROOT).replace('-', '_')));
+    }
+
+    public <T> List<T> list(String name, String expected, Function<String, T> read) throws ConfigurationException {
+        return this.<List<T>>read(
+                name,
+                expected,
+                () -> config.getStringList(name).stream().map(read).toList());
+    }
+
+    public ConfigurationException invalid(String name, String expected) {
+        return invalid(name, value(name), expected);
+    }
+
+    private int number(String name, String expected, int min, int max) throws ConfigurationException {
+        double exact = read(name, expected, () -> config.getDouble(name));
+        // Reject a thousands separator: 10.000 would be read as 10.
+        if (config.getString(name).matches("\\d{1,3}\\.\\d{3}")) {
+            throw new ConfigurationException(where(value(name).origin()) + name + " = " + config.getString(name)
+                    + ", expected " + expected + ", without a thousands separator");
+        }
+        int number = (int) exact;
+        if (number != exact || number < min || number > max) {
+            throw invalid(name, value(name), expected);
+        }
+        return number;
+    }
+
+    private <T> T read(String name, String expected, Supplier<T> reading) throws ConfigurationException {
+        try {
+            return reading.get();
+        } catch (ConfigException | IllegalArgumentException unreadable) {
+            throw invalid(name, value(name), expected);
+        }
+    }
+
+    /**
+     * Returns whether the option is null in any letter case. HOCON reads NULL and Null as text, which would silently
+     * become a file or host name.
+     */
+    private boolean isNull(String name) {
+        return value(name).valueType() == ConfigValueType.NULL
+                || (value(name).unwrapped() instanceof String text && text.equalsIgnoreCase("null"));
+    }
+
+    private ConfigValue value(String name) {
+        ConfigValue value = config.root();
+        for (String part : name.split("\\.", -1)) {
+            value = java.util.Objects.requireNonNull(((ConfigObject) value).get(part), name);
+        }
+        return value;
+    }
+
+    private static ConfigurationException invalid(String name, ConfigValue value, String expected) {
+        if (SECRETS.contains(name)) {
+            return new ConfigurationException(where(value.origin()) + name + " (not shown), expected " + expected);
+        }
+        String shown = render(value);
+        if (shown.length() > MAX_LENGTH_SHOWN) {
+            shown = shown.substring(0, MAX_LENGTH_SHOWN) + "…";
+        }
+        return new ConfigurationException(where(value.origin()) + name + " = " + shown + ", expected " + expected);
+    }
+
+    /** Returns a prefix for messages, such as "trestle.conf, line 7: ". */
+    static String where(ConfigOrigin origin) {
+        String file = origin.filename();
+        if (file == null && origin.url() != null) {
+            file = Path.of(URI.create(origin.url().toString()).getSchemeSpecificPart())
+                    .getFileName()
+                    .toString();
+        }
+        String line = origin.lineNumber() > 0 ? ", line " + origin.lineNumber() : "";
+        return (file == null ? origin.description() : file + line) + ": ";
+    }
+}

@@ -1,0 +1,74 @@
+package org.trestle.runtime.console;
+
+import java.io.IOException;
+import java.util.List;
+import org.trestle.runtime.shell.ConsoleException;
+
+/**
+ * The definition of a command, with a handler that is not yet bound to an instance. Help, manual pages and shell completion
+ * need only the definitions, so they work without a running node. A running node {@linkplain #bind binds} each definition to
+ * the object that executes it.
+ *
+ * @param <T> the class that executes the command
+ * @param <R> the type of the result
+ * @param words the command's name, beginning with the program: {@code xmpp cluster join}
+ * @param usage the arguments and options
+ * @param summary one line of help
+ * @param permission the permission that the caller needs
+ * @param result the fields of the result
+ */
+public record CommandDefinition<T, R>(
+        String words,
+        Usage usage,
+        String summary,
+        ConsoleCommand.Permission permission,
+        OutputFields<R> result,
+        Handler<T, R> handler) {
+
+    /** Executes a command on an instance; usually an unbound method reference. May block. */
+    @FunctionalInterface
+    public interface Handler<T, R> {
+        R run(T target, ConsoleRequest request) throws ConsoleException, IOException;
+    }
+
+    /** Defines a read-only command. */
+    public static <T, R> CommandDefinition<T, R> readOnly(
+            String words, String usage, String summary, OutputFields<R> result, Handler<T, R> handler) {
+        return new CommandDefinition<>(
+                words, Usage.of(usage), summary, ConsoleCommand.Permission.LOOK, result, handler);
+    }
+
+    /** Defines a command that changes something or shows a secret, and returns a structured result. */
+    public static <T, R> CommandDefinition<T, R> change(
+            String words, String usage, String summary, OutputFields<R> result, Handler<T, R> handler) {
+        return new CommandDefinition<>(
+                words, Usage.of(usage), summary, ConsoleCommand.Permission.CHANGE, result, handler);
+    }
+
+    /** Defines a command that changes something and returns only a confirmation. */
+    public static <T> CommandDefinition<T, Confirmation> change(
+            String words, String usage, String summary, Handler<T, Confirmation> handler) {
+        return change(words, usage, summary, Confirmation.FIELDS, handler);
+    }
+
+    /**
+     * Binds each definition to {@code target}, the object that executes it, and returns the runnable commands in the
+     * same order.
+     */
+    public static <T> List<ConsoleCommand<?>> bind(List<CommandDefinition<T, ?>> definitions, T target) {
+        return definitions.stream()
+                .<ConsoleCommand<?>>map(definition -> definition.boundTo(target))
+                .toList();
+    }
+
+    /** Returns a command that can be described, but fails when it is run. */
+    public ConsoleCommand<R> unbound() {
+        return new ConsoleCommand<>(words, usage, summary, permission, result, request -> {
+            throw new ConsoleException("no node is running");
+        });
+    }
+
+    private ConsoleCommand<R> boundTo(T target) {
+        return new ConsoleCommand<>(words, usage, summary, permission, result, request -> handler.run(target, request));
+    }
+}

@@ -1,0 +1,226 @@
+package org.trestle.runtime.console;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.runtime.config.SpellingSuggestions;
+import org.trestle.runtime.shell.CommandLineInvocation;
+import org.trestle.runtime.shell.Console;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.runtime.shell.Terminal;
+import org.trestle.text.TerminalEscaper;
+
+/** Parses a command line, runs the command, and prints its result. */
+public final class CommandDispatcher implements Console {
+    /** The maximum width of the usage column in the help output. A longer usage text does not widen the column. */
+    private static final int MAX_USAGE_COLUMNS = 81;
+
+    private static final Logger log = LoggerFactory.getLogger(CommandDispatcher.class);
+    private static final String JSON = "--json";
+    private static final String HELP = "--help";
+
+    private static final OutputFields<HelpPage> HELP_PAGE = OutputFields.<HelpPage>of()
+            .with("text", OutputSchema.TEXT, HelpPage::text)
+            .with("commands", OutputSchema.list(ConsoleCommand.FIELDS), HelpPage::commands)
+            .withText(HelpPage::text);
+
+    private final List<ConsoleCommand<?>> commands;
+    private final CommandMatcher matcher;
+    private final SuggestedCommands suggestedCommands;
+
+    /** The result of the help command. */
+    private record HelpPage(String text, List<ConsoleCommand<?>> commands) {}
+
+    public CommandDispatcher(List<ConsoleCommand<?>> commands) {
+        this.commands = List.copyOf(commands);
+        this.matcher = new CommandMatcher(commands);
+        this.suggestedCommands = new SuggestedCommands(matcher);
+    }
+
+    public List<ConsoleCommand<?>> commands() {
+        return commands;
+    }
+
+    /** Returns all commands in the format of {@code help --json}. */
+    public String helpJson() {
+        return TerminalEscaper.json(new CommandResult<>(new HelpPage("", commands), HELP_PAGE).json());
+    }
+
+    @Override
+    public int run(CommandLineInvocation invocation, Terminal terminal) throws IOException {
+        return run(invocation, terminal, new ConsoleUser(ConsoleCommand.Permission.CHANGE, false));
+    }
+
+    /**
+     * The user who enters a command.
+     *
+     * @param permission the user's permission
+     * @param mayAbbreviate whether command words may be abbreviated, as long as they stay unambiguous
+     */
+    public record ConsoleUser(ConsoleCommand.Permission permission, boolean mayAbbreviate) {}
+
+    public int run(CommandLineInvocation invocation, Terminal terminal, ConsoleUser user) throws IOException {
+        boolean json = invocation.arguments().contains(JSON);
+        CommandResult<?> answer;
+        try {
+            answer = answer(invocation, terminal, user);
+        } catch (ConsoleException refused) {
+            answer = CommandResult.failed(String.valueOf(refused.getMessage()));
+        } catch (RuntimeException internalError) {
+            // This is the last-resort handler: the operator gets a short message, and the log gets the stack trace.
+            log.error("console: internal error in {}", invocation.program(), internalError);
+            answer = CommandResult.failed("internal error (see the node's log for details): " + internalError);
+        }
+        String text =
+                user.mayAbbreviate() ? answer.text() : suggestedCommands.forShell(answer.text(), invocation.program());
+        terminal.out(json ? TerminalEscaper.json(answer.json()) : TerminalEscaper.lines(text));
+        return answer.exit();
+    }
+
+    private CommandResult<?> answer(CommandLineInvocation invocation, Terminal terminal, ConsoleUser user)
+            throws ConsoleException, IOException {
+        List<String> typed = new ArrayList<>();
+        if (!invocation.program().equals("trestle")) {
+            typed.add(invocation.program());
+        }
+        typed.addAll(invocation.arguments());
+        // Ignore a leading "trestle", which operators may type at the SSH prompt as they would in a shell.
+        if (typed.size() > 1 && typed.get(0).equals("trestle")) {
+            typed.remove(0);
+        }
+        boolean json = typed.remove(JSON);
+        boolean help = typed.removeAll(List.of(HELP, "-h"));
+        int second = invocation.program().equals("trestle") ? 0 : 1;
+        if (typed.size() > second && typed.get(second).equals("help")) {
+            help = true;
+            typed.remove(second);
+        }
+        if (typed.isEmpty() || typed.get(typed.size() - 1).equals("help")) {
+            help = true;
+            typed.remove("help");
+        }
+        if (user.mayAbbreviate()) {
+            typed = matcher.expandAbbreviations(typed);
+        }
+        ConsoleCommand<?> command = find(typed);
+        if (command == null) {
+            typed = matcher.normalizeCase(typed);
+            command = find(typed);
+        }
+        if (help) {
+            return help(
+                    command != null && command.path().size() == typed.size() ? command : null,
+                    typed,
+                    user.mayAbbreviate() ? "--json and --help" : "--json, --help and --node DIR");
+        }
+        if (command == null) {
+            throw matcher.unknown(typed);
+        }
+        ConsoleRequest request = request(command, typed.subList(command.path().size(), typed.size()), terminal, json);
+        if (!user.permission()
+                .covers(command.requiredPermission(request.options().keySet()))) {
+            throw new ConsoleException(
+                    ErrorCategory.FORBIDDEN,
+                    "this account is read-only: it cannot make changes or see secrets (\"user list\" "
+                            + "shows the roles)");
+        }
+        return command.execute(request);
+    }
+
+    /** Returns the command that these words begin with, or null. */
+    public @Nullable ConsoleCommand<?> find(List<String> typed) {
+        return matcher.find(typed);
+    }
+
+    private static ConsoleRequest request(
+            ConsoleCommand<?> command, List<String> matcher, Terminal terminal, boolean json) throws ConsoleException {
+        List<String> arguments = new ArrayList<>();
+        Map<String, String> options = new HashMap<>();
+        for (int i = 0; i < matcher.size(); i++) {
+            String word = matcher.get(i);
+            if (!word.startsWith("--")) {
+                arguments.add(command.usage().normalize(arguments.size(), word));
+                continue;
+            }
+            int equals = word.indexOf('=');
+            String option = equals < 0 ? word : word.substring(0, equals);
+            Usage.Parameter known = command.usage().option(option);
+            if (known == null) {
+                throw unknownOption(command, option);
+            }
+            if (known.type() == Usage.Type.FLAG) {
+                options.put(option, "");
+            } else if (equals >= 0) {
+                options.put(option, word.substring(equals + 1));
+            } else if (command.usage().hasOptionalValue(option)
+                    && (i + 1 == matcher.size() || matcher.get(i + 1).startsWith("--"))) {
+                options.put(option, "");
+            } else if (++i < matcher.size()) {
+                options.put(option, matcher.get(i));
+            } else {
+                throw new ConsoleException(option + " needs a value; usage: " + command.line());
+            }
+        }
+        String missing = command.usage().missing(arguments.size());
+        if (missing != null) {
+            throw new ConsoleException(missing + " is missing; usage: " + command.line());
+        }
+        int maxArguments = command.usage().maxArguments();
+        if (arguments.size() > maxArguments) {
+            throw new ConsoleException(
+                    "unexpected argument \"" + arguments.get(maxArguments) + "\"; usage: " + command.line());
+        }
+        return new ConsoleRequest(arguments, options, terminal, json);
+    }
+
+    private static ConsoleException unknownOption(ConsoleCommand<?> command, String option) {
+        List<String> known = new ArrayList<>(
+                command.usage().options().stream().map(Usage.Parameter::name).toList());
+        known.add(JSON);
+        known.add(HELP);
+        List<String> suggestions = SpellingSuggestions.similar(option, known);
+        return new ConsoleException("unknown option " + option + "; "
+                + (suggestions.isEmpty()
+                        ? "usage: " + command.line()
+                        : "did you mean " + SpellingSuggestions.alternatives(suggestions) + "?"));
+    }
+
+    /**
+     * Returns the help for the commands that begin with the typed words.
+     *
+     * @param options the options that all commands accept
+     */
+    private CommandResult<?> help(@Nullable ConsoleCommand<?> command, List<String> typed, String options)
+            throws ConsoleException {
+        List<ConsoleCommand<?>> shown = matcher.under(typed);
+        if (shown.isEmpty()) {
+            ConsoleCommand<?> found = find(typed);
+            if (found == null) {
+                throw matcher.unknown(typed);
+            }
+            shown = List.of(found);
+        }
+        int width = shown.stream()
+                .mapToInt(candidate -> candidate.line().length())
+                .filter(length -> length <= MAX_USAGE_COLUMNS)
+                .max()
+                .orElse(0);
+        StringBuilder text = new StringBuilder();
+        for (ConsoleCommand<?> candidate : shown) {
+            text.append(candidate.line())
+                    .append(" ".repeat(Math.max(0, width - candidate.line().length()) + 2))
+                    .append(candidate.summary())
+                    .append('\n');
+        }
+        if (command == null || shown.size() > 1) {
+            text.append("Every command accepts " + options + ".\n");
+        }
+        return new CommandResult<>(new HelpPage(text.toString(), shown), HELP_PAGE);
+    }
+}

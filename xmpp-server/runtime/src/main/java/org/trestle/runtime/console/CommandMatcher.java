@@ -1,0 +1,156 @@
+package org.trestle.runtime.console;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.trestle.runtime.config.SpellingSuggestions;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** Matches typed words against command names, and lists the words that may follow. */
+public final class CommandMatcher {
+    private final List<ConsoleCommand<?>> commands;
+
+    public CommandMatcher(List<ConsoleCommand<?>> commands) {
+        this.commands = List.copyOf(commands);
+    }
+
+    /**
+     * Returns the longest command whose name is a prefix of the input, or null. A command that has subcommands and
+     * takes no arguments matches only if no further word follows.
+     */
+    public @Nullable ConsoleCommand<?> find(List<String> typed) {
+        ConsoleCommand<?> found = null;
+        for (ConsoleCommand<?> command : commands) {
+            List<String> path = command.path();
+            if (path.size() > typed.size() || !typed.subList(0, path.size()).equals(path)) {
+                continue;
+            }
+            boolean matches = path.size() == typed.size()
+                    || command.usage().maxArguments() > 0
+                    || next(path).isEmpty()
+                    || typed.get(path.size()).startsWith("-");
+            if (matches && (found == null || path.size() > found.path().size())) {
+                found = command;
+            }
+        }
+        return found;
+    }
+
+    /**
+     * Normalizes the case of command words, because older runbooks write {@code callBridge}. Arguments are not changed.
+     */
+    List<String> normalizeCase(List<String> typed) {
+        List<String> words = new ArrayList<>(typed);
+        for (int i = 0; i < words.size(); i++) {
+            String word = words.get(i);
+            String canonical = next(words.subList(0, i)).stream()
+                    .filter(word::equalsIgnoreCase)
+                    .findFirst()
+                    .orElse(null);
+            if (canonical == null) {
+                break;
+            }
+            words.set(i, canonical);
+        }
+        return words;
+    }
+
+    /** Expands abbreviated command words: {@code xm cl st} becomes {@code xmpp cluster status}. */
+    public List<String> expandAbbreviations(List<String> typed) throws ConsoleException {
+        List<String> words = normalizeCase(typed);
+        for (int i = 0; i < words.size(); i++) {
+            List<String> before = words.subList(0, i);
+            List<String> matches = beginningWith(words.get(i), before);
+            if (matches.size() > 1) {
+                throw new ConsoleException("\"" + String.join(" ", words.subList(0, i + 1))
+                        + "\" is ambiguous: it may be " + SpellingSuggestions.alternatives(matches));
+            }
+            if (matches.isEmpty()) {
+                break;
+            }
+            words.set(i, matches.get(0));
+        }
+        return words;
+    }
+
+    /**
+     * Returns the command words that {@code word} may abbreviate after the words {@code before}. An exact match returns
+     * only that word. The result is empty if an argument is expected at this position.
+     */
+    private List<String> beginningWith(String word, List<String> before) {
+        Set<String> next = next(before);
+        if (next.contains(word)) {
+            return List.of(word);
+        }
+        ConsoleCommand<?> command = find(before);
+        if (word.isEmpty() || (command != null && command.usage().maxArguments() > 0)) {
+            return List.of();
+        }
+        String start = word.toLowerCase(Locale.ROOT);
+        return next.stream().filter(each -> each.startsWith(start)).toList();
+    }
+
+    ConsoleException unknown(List<String> typed) {
+        int depth = 0;
+        while (depth < typed.size() && !next(typed.subList(0, depth + 1)).isEmpty()) {
+            depth++;
+        }
+        List<String> known = List.copyOf(next(typed.subList(0, depth)));
+        String before = String.join(" ", typed.subList(0, depth));
+        if (depth == typed.size()) {
+            return new ConsoleException(
+                    "\"" + before + "\" needs a subcommand: " + SpellingSuggestions.alternatives(known));
+        }
+        String word = typed.get(depth);
+        List<String> suggestions = before.isEmpty() ? withFirstWordOmitted(word) : List.of();
+        if (suggestions.isEmpty()) {
+            suggestions = SpellingSuggestions.similar(word, known);
+        }
+        String prefix = before.isEmpty() ? "" : before + " ";
+        return new ConsoleException("unknown command \"" + prefix + word + "\"; "
+                + (suggestions.isEmpty()
+                        ? "available: " + String.join(", ", known)
+                        : "did you mean "
+                                + SpellingSuggestions.alternatives(suggestions.stream()
+                                        .map(match -> "\"" + prefix + match + "\"")
+                                        .toList())
+                                + "?"));
+    }
+
+    /**
+     * Finds the commands that the user may have meant if they omitted the first word, and returns the first two words
+     * of each. For example, "doctor" yields "xmpp doctor"; users omit "xmpp" because the shell form is "trestle
+     * doctor".
+     */
+    private List<String> withFirstWordOmitted(String word) {
+        return commands.stream()
+                .filter(command ->
+                        command.path().size() > 1 && command.path().get(1).equals(word))
+                .map(command -> command.path().get(0) + " " + word)
+                .distinct()
+                .toList();
+    }
+
+    /** Returns the command words that may follow these words. */
+    public Set<String> next(List<String> words) {
+        Set<String> next = new TreeSet<>();
+        for (ConsoleCommand<?> command : commands) {
+            List<String> path = command.path();
+            if (path.size() > words.size() && path.subList(0, words.size()).equals(words)) {
+                next.add(path.get(words.size()));
+            }
+        }
+        return next;
+    }
+
+    /** Returns all commands whose names begin with these words. */
+    public List<ConsoleCommand<?>> under(List<String> words) {
+        return commands.stream()
+                .filter(command -> command.path().size() >= words.size()
+                        && command.path().subList(0, words.size()).equals(words))
+                .toList();
+    }
+}

@@ -1,0 +1,40 @@
+package org.trestle.runtime.console;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.IOException;
+import java.io.StringWriter;
+import org.trestle.text.TerminalEscaper;
+
+/** The result of a command, together with the fields that render it as text or JSON. */
+record CommandResult<R>(R value, OutputFields<R> fields) {
+    private static final OutputFields<String> FAILED = OutputFields.<String>of()
+            .with("success", OutputSchema.FLAG, message -> false)
+            .with("error", OutputSchema.TEXT, message -> message)
+            .withText(message -> "FAILURE: " + TerminalEscaper.of(message) + "\n")
+            .exit(message -> 1);
+
+    /** Returns the result of a command that failed. */
+    static CommandResult<String> failed(String message) {
+        return new CommandResult<>(message, FAILED);
+    }
+
+    String text() {
+        return fields.text(value);
+    }
+
+    int exit() {
+        return fields.exitCode(value);
+    }
+
+    /** Returns the result as one JSON object on a single line. */
+    String json() {
+        StringWriter text = new StringWriter();
+        try (JsonGenerator json = new JsonFactory().createGenerator(text)) {
+            fields.write(json, value);
+        } catch (IOException inMemory) {
+            throw new IllegalStateException(inMemory);
+        }
+        return text.append('\n').toString();
+    }
+}

@@ -1,0 +1,118 @@
+package org.trestle.runtime.console;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import org.trestle.auth.accounts.Operator;
+import org.trestle.runtime.shell.ConsoleException;
+
+/**
+ * A command that is ready to run; usually a {@link CommandDefinition} bound to its handler. The console, SSH, the HTTP
+ * API and help all use this one description.
+ *
+ * @param words the command's name, beginning with the program: {@code xmpp cluster join}
+ * @param usage the arguments and options
+ * @param summary one line of help
+ * @param permission the permission that the caller needs, unless {@link #requiredPermission} requires more
+ * @param result the fields of the result
+ */
+public record ConsoleCommand<R>(
+        String words, Usage usage, String summary, Permission permission, OutputFields<R> result, Action<R> action) {
+
+    /** A permission level. A process that can open the console socket has all permissions. */
+    public enum Permission {
+        /** Allows viewing the server's state, except for secrets. */
+        LOOK,
+        /** Allows making changes and viewing secrets. Includes {@link #LOOK}. */
+        CHANGE;
+
+        /** Returns the permission of an operator account with this role. */
+        public static Permission of(Operator.Role role) {
+            return role == Operator.Role.AUDIT ? LOOK : CHANGE;
+        }
+
+        public boolean covers(Permission other) {
+            return compareTo(other) >= 0;
+        }
+    }
+
+    /** Executes a command. May block. */
+    @FunctionalInterface
+    public interface Action<R> {
+        R run(ConsoleRequest request) throws ConsoleException, IOException;
+    }
+
+    /** The description of a command in the output of {@code help --json}. */
+    static final OutputFields<ConsoleCommand<?>> FIELDS = OutputFields.<ConsoleCommand<?>>of()
+            .with("words", OutputSchema.TEXT, ConsoleCommand::words)
+            .with("summary", OutputSchema.TEXT, ConsoleCommand::summary)
+            .with(
+                    "right",
+                    OutputSchema.TEXT,
+                    command -> command.permission().name().toLowerCase(java.util.Locale.ROOT))
+            .with(
+                    "arguments",
+                    OutputSchema.list(Usage.Parameter.FIELDS),
+                    command -> command.usage().arguments())
+            .with(
+                    "options",
+                    OutputSchema.list(Usage.Parameter.FIELDS),
+                    command -> command.usage().options())
+            .with("result", new ResultSchema(), ConsoleCommand::result);
+
+    /** Creates a read-only command. */
+    public static <R> ConsoleCommand<R> readOnly(
+            String words, String usage, String summary, OutputFields<R> result, Action<R> action) {
+        return new ConsoleCommand<>(words, Usage.of(usage), summary, Permission.LOOK, result, action);
+    }
+
+    /** Creates a command that changes something or shows a secret, and returns a structured result. */
+    public static <R> ConsoleCommand<R> change(
+            String words, String usage, String summary, OutputFields<R> result, Action<R> action) {
+        return new ConsoleCommand<>(words, Usage.of(usage), summary, Permission.CHANGE, result, action);
+    }
+
+    /** Creates a command that changes something and returns only a confirmation. */
+    public static ConsoleCommand<Confirmation> change(
+            String words, String usage, String summary, Action<Confirmation> action) {
+        return change(words, usage, summary, Confirmation.FIELDS, action);
+    }
+
+    /**
+     * Returns the permission needed to run the command with these options. Showing secrets requires
+     * {@link Permission#CHANGE}.
+     */
+    public Permission requiredPermission(Set<String> options) {
+        return options.contains(Usage.SHOW_SECRETS) ? Permission.CHANGE : permission;
+    }
+
+    /** Returns {@link #words} as a list. */
+    public List<String> path() {
+        return List.of(words.split(" "));
+    }
+
+    /** Returns the name and usage, as help shows them. */
+    public String line() {
+        return usage.text().isEmpty() ? words : words + " " + usage.text();
+    }
+
+    CommandResult<R> execute(ConsoleRequest request) throws ConsoleException, IOException {
+        return new CommandResult<>(action.run(request), result);
+    }
+
+    /** Renders the JSON Schema of a command's result as a value. */
+    private static final class ResultSchema implements OutputSchema<OutputFields<?>> {
+        @Override
+        public void write(JsonGenerator json, OutputFields<?> value) throws IOException {
+            json.writeStartObject();
+            value.describe(json);
+            json.writeEndObject();
+        }
+
+        @Override
+        public void describe(JsonGenerator json) throws IOException {
+            json.writeStringField("type", "object");
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package org.trestle.runtime.console;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.runtime.shell.Terminal;
+
+/**
+ * The parsed arguments of a command invocation.
+ *
+ * @param arguments the positional arguments that follow the command's name
+ * @param options the value of each option; empty for a flag
+ * @param batch whether the caller is a program that reads the output only when it is complete
+ */
+public record ConsoleRequest(List<String> arguments, Map<String, String> options, Terminal terminal, boolean batch) {
+
+    /**
+     * Creates a request in batch mode, for a caller that is a program and reads the output only when it is complete.
+     */
+    public ConsoleRequest(List<String> arguments, Map<String, String> options, Terminal terminal) {
+        this(arguments, options, terminal, true);
+    }
+
+    public String argument(int index) {
+        return arguments.get(index);
+    }
+
+    /** Returns the argument, or null if fewer were given. */
+    public @Nullable String argumentOrNull(int index) {
+        return index < arguments.size() ? arguments.get(index) : null;
+    }
+
+    /** Returns whether the only argument is {@code none}, which clears a setting. */
+    public boolean isNone() {
+        return arguments.size() == 1 && arguments.get(0).equalsIgnoreCase("none");
+    }
+
+    public boolean has(String option) {
+        return options.containsKey(option);
+    }
+
+    public @Nullable String option(String option) {
+        return options.get(option);
+    }
+
+    /**
+     * Prints a progress message to standard error. Returns false if the operator has disconnected; most commands
+     * continue anyway, because they must not stop halfway.
+     */
+    public boolean progress(String step) {
+        try {
+            terminal.err(step + "\n");
+            return true;
+        } catch (IOException failure) {
+            return false;
+        }
+    }
+
+    /**
+     * Returns a secret. A value supplied with the request takes precedence. Otherwise the secret is read from the file
+     * that {@code option} names ({@code -} is standard input, see {@link SecretFileParser}), or else prompted for, with
+     * confirmation if {@code confirm} is set.
+     */
+    public String secret(String option, String secretName, boolean confirm) throws IOException, ConsoleException {
+        String given = terminal.suppliedSecret(option);
+        String file = option(option);
+        if (file != null && given == null) {
+            return SecretFileParser.of(terminal.file(file), secretName, file.equals("-") ? "standard input" : file);
+        }
+        String first = given == null ? promptFor("Enter " + secretName + ": ", option, secretName) : given;
+        if (first.isEmpty()) {
+            throw new ConsoleException("the " + secretName + " is empty; nothing was changed");
+        }
+        if (confirm
+                && given == null
+                && !first.equals(promptFor("Enter " + secretName + " again: ", option, secretName))) {
+            throw new ConsoleException("the two entries do not match; nothing was changed");
+        }
+        return first;
+    }
+
+    private String promptFor(String prompt, String option, String secretName) throws IOException, ConsoleException {
+        try {
+            return terminal.secret(prompt);
+        } catch (ConsoleException refused) {
+            throw new ConsoleException(
+                    refused.getMessage() + " (" + option + " FILE reads the " + secretName + " from a file, " + option
+                            + " - from standard input)",
+                    refused);
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package org.trestle.runtime.console;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
+
+/** Describes how one type of value is rendered as JSON and as text, and provides its JSON Schema. */
+public interface OutputSchema<V> {
+
+    void write(JsonGenerator json, V value) throws IOException;
+
+    /** Writes the members of the JSON Schema; the caller opens and closes the object. */
+    void describe(JsonGenerator json) throws IOException;
+
+    /** Returns the text that follows the label: one line, or one line per element. */
+    default List<String> lines(V value) {
+        return List.of(value.toString());
+    }
+
+    OutputSchema<Object> TEXT = scalar("string", (json, value) -> json.writeString(value.toString()));
+    OutputSchema<Number> NUMBER = scalar("integer", (json, value) -> json.writeNumber(value.longValue()));
+    OutputSchema<Boolean> FLAG = scalar("boolean", JsonGenerator::writeBoolean);
+
+    /** Returns the schema of a number that has a custom text form. */
+    static OutputSchema<Integer> numberAs(IntFunction<String> formatter) {
+        return new OutputSchema<>() {
+            @Override
+            public void write(JsonGenerator json, Integer value) throws IOException {
+                NUMBER.write(json, value);
+            }
+
+            @Override
+            public void describe(JsonGenerator json) throws IOException {
+                NUMBER.describe(json);
+            }
+
+            @Override
+            public List<String> lines(Integer value) {
+                return List.of(formatter.apply(value));
+            }
+        };
+    }
+
+    /** Returns the schema of a list whose text output has all elements on one line. */
+    static <V> OutputSchema<Collection<? extends V>> list(OutputSchema<V> each) {
+        return new ArraySchema<>(each) {
+            @Override
+            public List<String> lines(Collection<? extends V> value) {
+                return value.isEmpty()
+                        ? List.of(OutputFields.NONE)
+                        : List.of(String.join(
+                                " ", value.stream().map(String::valueOf).toList()));
+            }
+        };
+    }
+
+    /** Returns the schema of a list with one line of text per element. */
+    static <V> OutputSchema<Collection<? extends V>> column(OutputSchema<V> each) {
+        return new ArraySchema<>(each) {
+            @Override
+            public List<String> lines(Collection<? extends V> value) {
+                return value.isEmpty()
+                        ? List.of(OutputFields.NONE)
+                        : value.stream().map(String::valueOf).toList();
+            }
+        };
+    }
+
+    /** Returns the schema of an object whose keys are not known in advance. */
+    static <V> OutputSchema<Map<String, ? extends V>> map(OutputSchema<V> each) {
+        return new OutputSchema<>() {
+            @Override
+            public void write(JsonGenerator json, Map<String, ? extends V> value) throws IOException {
+                json.writeStartObject();
+                for (Map.Entry<String, ? extends V> entry : value.entrySet()) {
+                    json.writeFieldName(entry.getKey());
+                    each.write(json, entry.getValue());
+                }
+                json.writeEndObject();
+            }
+
+            @Override
+            public void describe(JsonGenerator json) throws IOException {
+                json.writeStringField("type", "object");
+                json.writeObjectFieldStart("additionalProperties");
+                each.describe(json);
+                json.writeEndObject();
+            }
+        };
+    }
+
+    /** Writes a scalar value. */
+    @FunctionalInterface
+    interface Writer<V> {
+        void write(JsonGenerator json, V value) throws IOException;
+    }
+
+    private static <V> OutputSchema<V> scalar(String type, Writer<V> writer) {
+        return new OutputSchema<>() {
+            @Override
+            public void write(JsonGenerator json, V value) throws IOException {
+                writer.write(json, value);
+            }
+
+            @Override
+            public void describe(JsonGenerator json) throws IOException {
+                json.writeStringField("type", type);
+            }
+        };
+    }
+
+    /** The schema of a JSON array. */
+    abstract class ArraySchema<V> implements OutputSchema<Collection<? extends V>> {
+        private final OutputSchema<V> each;
+
+        ArraySchema(OutputSchema<V> each) {
+            this.each = each;
+        }
+
+        @Override
+        public void write(JsonGenerator json, Collection<? extends V> value) throws IOException {
+            json.writeStartArray();
+            for (V one : value) {
+                each.write(json, one);
+            }
+            json.writeEndArray();
+        }
+
+        @Override
+        public void describe(JsonGenerator json) throws IOException {
+            json.writeStringField("type", "array");
+            json.writeObjectFieldStart("items");
+            each.describe(json);
+            json.writeEndObject();
+        }
+    }
+}

@@ -1,0 +1,62 @@
+package org.trestle.runtime.console;
+
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeParseException;
+import java.util.Locale;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** Parses durations and points in time in command arguments. */
+public final class TimeArgument {
+    private TimeArgument() {}
+
+    /** Parses a duration such as {@code 90s}, {@code 10m} or {@code 2h}. */
+    public static Duration parseDuration(String text, Duration max) throws ConsoleException {
+        try {
+            Duration time = Duration.parse("PT" + text.toUpperCase(Locale.ROOT));
+            if (time.isNegative()) {
+                throw new ConsoleException("\"" + text + "\" is negative; use a duration such as 90s, 10m or 2h");
+            }
+            if (time.compareTo(max) <= 0) {
+                return time;
+            }
+        } catch (DateTimeParseException notATime) {
+            throw new ConsoleException(
+                    "\"" + text + "\" is not a duration; use a form such as 90s, 10m or 2h", notATime);
+        }
+        throw new ConsoleException("\"" + text + "\" is too long; the maximum is " + max.toHours() + "h");
+    }
+
+    /**
+     * Parses a past time in UTC: an age ({@code 2h}), a time of day ({@code 03:12}), or a date with an optional time.
+     */
+    public static Instant parseInstant(String text, Instant now) throws ConsoleException {
+        LocalDateTime today = LocalDateTime.ofInstant(now, ZoneOffset.UTC);
+        try {
+            if (text.matches("\\d\\d?:\\d\\d(:\\d\\d)?")) {
+                LocalDateTime then =
+                        today.toLocalDate().atTime(LocalTime.parse(text.length() % 3 == 1 ? "0" + text : text));
+                return (then.isAfter(today) ? then.minusDays(1) : then).toInstant(ZoneOffset.UTC);
+            }
+            if (text.matches("\\d{4}-\\d\\d-\\d\\d")) {
+                return LocalDate.parse(text).atStartOfDay().toInstant(ZoneOffset.UTC);
+            }
+            if (text.matches("\\d{4}-.*")) {
+                return LocalDateTime.parse(text.replace(' ', 'T').replaceFirst("Z$", ""))
+                        .toInstant(ZoneOffset.UTC);
+            }
+            return now.minus(
+                    Duration.parse("PT" + text.toUpperCase(Locale.ROOT)).abs());
+        } catch (DateTimeException | ArithmeticException notATime) {
+            throw new ConsoleException(
+                    "\"" + text
+                            + "\" is not a valid time; use 2h for two hours ago, 03:12, or 2026-12-20T03:12 (in UTC)",
+                    notATime);
+        }
+    }
+}

@@ -1,0 +1,207 @@
+package org.trestle.runtime.pki;
+
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.bouncycastle.asn1.ASN1BitString;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1InputStream;
+import org.bouncycastle.asn1.ASN1Integer;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.ASN1Sequence;
+import org.bouncycastle.asn1.DERNull;
+import org.bouncycastle.asn1.cms.ContentInfo;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
+import org.bouncycastle.asn1.pkcs.Pfx;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.pkcs.RSAPrivateKey;
+import org.bouncycastle.asn1.sec.ECPrivateKey;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
+import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.cms.CMSException;
+import org.bouncycastle.cms.CMSSignedData;
+import org.bouncycastle.openssl.PEMKeyPair;
+import org.bouncycastle.openssl.PEMParser;
+import org.bouncycastle.openssl.X509TrustedCertificateBlock;
+import org.bouncycastle.pkcs.PKCS10CertificationRequest;
+import org.bouncycastle.pkcs.PKCS12PfxPdu;
+import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
+
+/**
+ * Parses key and certificate files from any program. It accepts PEM (RFC 7468) in any Unicode encoding, with
+ * surrounding text, indented lines or Windows line endings. It also accepts DER: certificates ({@code .cer}),
+ * certificate bundles (PKCS #7, {@code .p7b}), keys (PKCS #1, PKCS #8, SEC 1), and keys with certificates (PKCS #12,
+ * {@code .pfx}).
+ */
+final class PkiReader {
+    private static final String BEGIN = "-----BEGIN ";
+    private static final String DASHES = "-----";
+    private static final int SEQUENCE = 0x30;
+    private static final int KEY_STORE_OF_JAVA = 0xfe;
+
+    private PkiReader() {}
+
+    /** A PEM block of an unused type, such as key exchange parameters. */
+    record Other(String label) {}
+
+    /** Returns the objects in the file. The result is never empty. */
+    static List<Object> read(String name, byte[] bytes) throws PkiException {
+        if (bytes.length == 0) {
+            throw new PkiException(name + " is empty");
+        }
+        if (bytes[0] == SEQUENCE) {
+            return der(name, bytes);
+        }
+        if ((bytes[0] & 0xff) == KEY_STORE_OF_JAVA && bytes.length > 1 && (bytes[1] & 0xff) == 0xed) {
+            throw new PkiException(name + " is a Java key store (.jks); \"keytool -importkeystore -srckeystore " + name
+                    + " -destkeystore new.pfx -deststoretype PKCS12\" converts it to a file that \"pki "
+                    + "unlock\" reads");
+        }
+        String text = text(bytes);
+        List<Object> objects = new ArrayList<>();
+        for (int begin = text.indexOf(BEGIN); begin >= 0; begin = text.indexOf(BEGIN, begin + 1)) {
+            objects.addAll(block(name, text, begin));
+        }
+        return objects.isEmpty() ? bare(name, text) : objects;
+    }
+
+    /**
+     * Decodes text with or without a byte order mark. UTF-16 is detectable because every PEM character has a zero byte
+     * in it.
+     */
+    private static String text(byte[] bytes) {
+        int first = bytes[0] & 0xff;
+        int second = bytes.length > 1 ? bytes[1] & 0xff : 0xff;
+        Charset encoding = StandardCharsets.UTF_8;
+        if (second == 0 || (first == 0xff && second == 0xfe)) {
+            encoding = StandardCharsets.UTF_16LE;
+        } else if (first == 0 || (first == 0xfe && second == 0xff)) {
+            encoding = StandardCharsets.UTF_16BE;
+        }
+        return new String(bytes, encoding);
+    }
+
+    private static List<Object> block(String name, String text, int begin) throws PkiException {
+        int named = begin + BEGIN.length();
+        int label = text.indexOf(DASHES, named);
+        String kind = label < 0 ? "" : text.substring(named, label);
+        int end = text.indexOf("-----END " + kind + DASHES, named);
+        if (kind.isEmpty()
+                || kind.contains("\n")
+                || end < 0
+                || text.substring(named, end).contains(BEGIN)) {
+            throw new PkiException(name + " is damaged: a block that begins with \"" + BEGIN
+                    + kind.lines().findFirst().orElse("") + "\" has no end; is the file truncated?");
+        }
+        // Rebuild the PEM block with proper line breaks, because web forms and environment variables lose or escape
+        // them.
+        int content = label + DASHES.length();
+        String clean = BEGIN + kind + "-----\n"
+                + text.substring(content, end)
+                        .replace("\\n", "\n")
+                        .lines()
+                        .map(String::strip)
+                        .collect(Collectors.joining("\n"))
+                        .strip()
+                + "\n-----END " + kind + "-----\n";
+        try (PEMParser parser = new PEMParser(new StringReader(clean))) {
+            return kinds(parser.readObject());
+        } catch (IOException | RuntimeException unreadable) {
+            if (String.valueOf(unreadable.getMessage()).startsWith("unrecognised object")) {
+                return List.of(new Other(kind));
+            }
+            throw new PkiException(
+                    name + " is damaged: the content of the block \"" + kind + "\" is invalid: "
+                            + unreadable.getMessage(),
+                    unreadable);
+        }
+    }
+
+    /** Parses Base64 without BEGIN and END lines, which is how some CAs send certificates. */
+    private static List<Object> bare(String name, String text) throws PkiException {
+        try {
+            byte[] decoded = Base64.getMimeDecoder().decode(text.strip());
+            if (decoded.length > 0 && decoded[0] == SEQUENCE) {
+                return der(name, decoded);
+            }
+        } catch (IllegalArgumentException notBase64) {
+            // The text is neither PEM nor plain Base64. The exception below reports that.
+        }
+        throw new PkiException(
+                name + " holds neither keys nor certificates: no line -----BEGIN …----- (PEM), and no DER");
+    }
+
+    private static List<Object> der(String name, byte[] bytes) throws PkiException {
+        try (ASN1InputStream in = new ASN1InputStream(bytes)) {
+            return kinds(kind(ASN1Sequence.getInstance(in.readObject())));
+        } catch (IOException | RuntimeException unreadable) {
+            throw new PkiException(
+                    name + " is neither a key nor a certificate, or is damaged: " + unreadable.getMessage(),
+                    unreadable);
+        }
+    }
+
+    /** Identifies the type of a DER object by its first elements. */
+    private static Object kind(ASN1Sequence object) throws IOException {
+        ASN1Encodable first = object.getObjectAt(0);
+        ASN1Encodable second = object.getObjectAt(1);
+        if (first instanceof ASN1ObjectIdentifier) {
+            return ContentInfo.getInstance(object);
+        }
+        if (first instanceof ASN1Integer) {
+            if (second instanceof ASN1OctetString) {
+                ECPrivateKey key = ECPrivateKey.getInstance(object);
+                return new PrivateKeyInfo(
+                        new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, key.getParametersObject()), key);
+            }
+            if (second instanceof ASN1Integer) {
+                return new PrivateKeyInfo(
+                        new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE),
+                        RSAPrivateKey.getInstance(object));
+            }
+            return object.getObjectAt(2) instanceof ASN1OctetString
+                    ? PrivateKeyInfo.getInstance(object)
+                    : new PKCS12PfxPdu(Pfx.getInstance(object));
+        }
+        if (second instanceof ASN1OctetString) {
+            return new PKCS8EncryptedPrivateKeyInfo(object.getEncoded());
+        }
+        if (second instanceof ASN1BitString) {
+            return SubjectPublicKeyInfo.getInstance(object);
+        }
+        try {
+            return new X509CertificateHolder(object.getEncoded());
+        } catch (IOException | RuntimeException failure) {
+            return new PKCS10CertificationRequest(object.getEncoded());
+        }
+    }
+
+    /**
+     * Unwraps the keys and certificates in a parsed object, such as a key pair or a PKCS #7 bundle, so that callers see
+     * the same types for every file format.
+     */
+    private static List<Object> kinds(Object object) throws IOException {
+        if (object instanceof PEMKeyPair pair) {
+            return List.of(pair.getPrivateKeyInfo());
+        }
+        if (object instanceof X509TrustedCertificateBlock trusted) {
+            return List.of(trusted.getCertificateHolder());
+        }
+        if (object instanceof ContentInfo bundle) {
+            try {
+                return List.copyOf(new CMSSignedData(bundle).getCertificates().getMatches(null));
+            } catch (CMSException unusable) {
+                throw new IOException(unusable.getMessage(), unusable);
+            }
+        }
+        return List.of(object);
+    }
+}

@@ -1,0 +1,59 @@
+package org.trestle.runtime.query;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Encodes rows of strings for RPCs between nodes, as a JSON array of arrays. A later version may append columns to a
+ * row, which this version ignores.
+ */
+public final class StringRowJsonCodec {
+    private static final JsonFactory JSON = new JsonFactory();
+
+    private StringRowJsonCodec() {}
+
+    public static byte[] encode(List<List<String>> rows) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (JsonGenerator out = JSON.createGenerator(bytes)) {
+            out.writeStartArray();
+            for (List<String> row : rows) {
+                out.writeArray(row.toArray(String[]::new), 0, row.size());
+            }
+            out.writeEndArray();
+        } catch (IOException inMemory) {
+            throw new UncheckedIOException(inMemory);
+        }
+        return bytes.toByteArray();
+    }
+
+    /**
+     * Decodes rows.
+     *
+     * @throws UncheckedIOException if the input is not valid JSON
+     */
+    public static List<List<String>> decode(byte[] bytes) {
+        List<List<String>> rows = new ArrayList<>();
+        List<String> row = new ArrayList<>();
+        try (JsonParser in = JSON.createParser(bytes)) {
+            in.nextToken();
+            for (JsonToken token = in.nextToken(); token != null; token = in.nextToken()) {
+                if (token == JsonToken.START_ARRAY) {
+                    row = new ArrayList<>();
+                    rows.add(row);
+                } else if (token == JsonToken.VALUE_STRING) {
+                    row.add(in.getText());
+                }
+            }
+        } catch (IOException malformed) {
+            throw new UncheckedIOException(malformed);
+        }
+        return rows;
+    }
+}

@@ -1,0 +1,281 @@
+package org.trestle.runtime.relay;
+
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.channel.Channel;
+import java.net.InetAddress;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Supplier;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLException;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.credentials.SnapshotCredentialLookup;
+import org.trestle.turn.journal.RelayEventLogger;
+import org.trestle.turn.journal.RelayUsage;
+import org.trestle.turn.net.NetCounters;
+import org.trestle.turn.net.RelayServer;
+import org.trestle.turn.net.TurnTls;
+import org.trestle.turn.policy.AccountQuotas;
+import org.trestle.turn.policy.PeerRules;
+import org.trestle.turn.policy.RelayAddressAndPortRange;
+import org.trestle.turn.relay.AllocationView;
+import org.trestle.turn.relay.AlternateServers;
+import org.trestle.turn.relay.NatBypassRoute;
+import org.trestle.turn.relay.NatBypassRoutes;
+import org.trestle.turn.relay.NonceSecret;
+import org.trestle.turn.relay.PortPool;
+import org.trestle.turn.relay.Relay;
+import org.trestle.turn.relay.RelayClock;
+import org.trestle.turn.relay.RelayCounters;
+import org.trestle.turn.relay.RelaySettings;
+
+/** The TURN relay that runs in this process, with the addresses and ports of a {@link RelayAddressPlan}. Thread-safe. */
+public final class EmbeddedTurnRelay {
+    private final RelayServer server;
+    private final Dependencies dependencies;
+    private final AccountQuotas quotas;
+    private final PortPool ports;
+    private final PeerRules peers;
+    private volatile Placement placement;
+    private volatile List<NatBypassRoute> routesToOthers = List.of();
+
+    /**
+     * The current addresses of the relay.
+     *
+     * @param relayed every address on which the relay has had relayed ports. Former addresses stay in the set, because
+     *     allocations may still use them
+     */
+    private record Placement(RelayAddressPlan plan, Set<InetAddress> relayed, HostAddressWatcher watch) {}
+
+    private EmbeddedTurnRelay(
+            RelayServer server,
+            Dependencies dependencies,
+            AccountQuotas quotas,
+            PortPool ports,
+            PeerRules peers,
+            Placement placement) {
+        this.server = server;
+        this.dependencies = dependencies;
+        this.quotas = quotas;
+        this.ports = ports;
+        this.peers = peers;
+        this.placement = placement;
+    }
+
+    /**
+     * The dependencies of a relay other than its plan.
+     *
+     * @param realm 1 to 12 octets
+     * @param keys selects the certificate for each TLS and DTLS handshake
+     * @param services the ports of this host, in addition to the relay's own, that clients must never reach through the
+     *     relay
+     * @param relays supplies the relay port ranges of the cluster's relays
+     */
+    public record Dependencies(
+            String realm,
+            Supplier<CredentialSnapshot> credentialSnapshot,
+            AlternateServers alternates,
+            RelayEventLogger journal,
+            KeyManager keys,
+            Set<Integer> services,
+            Supplier<? extends Collection<RelayAddressAndPortRange>> relays) {}
+
+    /** Opens the ports. Fails with a message about the first port that cannot be bound. */
+    public static CompletionStage<EmbeddedTurnRelay> start(RelayAddressPlan plan, Dependencies dependencies) {
+        TurnConfig config = plan.config();
+        TurnConfig.Quotas limits = config.quotas();
+        AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(
+                limits.allocations(),
+                limits.allocationsPerUser(),
+                limits.allocationsPerAddress(),
+                limits.bytesPerUser(),
+                limits.bytes()));
+        PortPool ports =
+                new PortPool(config.relayPorts().first(), config.relayPorts().last(), new SecureRandom());
+        SnapshotCredentialLookup credentials = new SnapshotCredentialLookup(
+                dependencies.credentialSnapshot(), dependencies.realm(), RelayClock.SYSTEM::epochMillis);
+        NonceSecret nonces = new NonceSecret(new SecureRandom(), RelayClock.SYSTEM.nanos());
+        RelaySettings settings = RelaySettingsFactory.settings(plan, dependencies.realm());
+        ByteBufAllocator allocator = PooledByteBufAllocator.DEFAULT;
+        try {
+            Set<InetAddress> own = HostAddressWatcher.of(plan);
+            PeerRules peers = RelaySettingsFactory.peers(plan, dependencies, ports, own);
+            return RelayServer.start(
+                            RelaySettingsFactory.net(plan),
+                            TurnTls.of(dependencies.keys()),
+                            (loop, sockets, neighbours, executor) -> new Relay.Dependencies(
+                                    settings,
+                                    sockets,
+                                    ports,
+                                    nonces,
+                                    credentials,
+                                    peers,
+                                    quotas,
+                                    dependencies.alternates(),
+                                    neighbours,
+                                    dependencies.journal(),
+                                    RelayClock.SYSTEM,
+                                    allocator))
+                    .thenApply(server -> new EmbeddedTurnRelay(
+                            server,
+                            dependencies,
+                            quotas,
+                            ports,
+                            peers,
+                            new Placement(
+                                    plan,
+                                    HostAddressWatcher.relayed(plan),
+                                    HostAddressWatcher.watch(plan, own, peers::setHostAddresses))))
+                    .thenCompose(relay -> relay.applyRoutes().thenApply(applied -> relay));
+        } catch (GeneralSecurityException | SSLException | ConsoleException unusable) {
+            return CompletableFuture.failedFuture(unusable);
+        }
+    }
+
+    /**
+     * Moves the running relay to the addresses of another plan. Addresses in both plans are unaffected. Calls must not
+     * overlap.
+     *
+     * @return the number of allocations that ended because their clients send datagrams to an address that was closed
+     */
+    public CompletionStage<Integer> move(RelayAddressPlan next) {
+        Placement before = placement;
+        if (next.hasSameAddresses(before.plan())) {
+            placement = new Placement(next, before.relayed(), before.watch());
+            return CompletableFuture.completedFuture(0);
+        }
+        Set<InetAddress> relayed = new HashSet<>(before.relayed());
+        relayed.addAll(HostAddressWatcher.relayed(next));
+        Set<InetAddress> own;
+        try {
+            own = HostAddressWatcher.of(next);
+        } catch (ConsoleException unusable) {
+            return CompletableFuture.failedFuture(unusable);
+        }
+        own.addAll(relayed);
+        // Update the peer address filter before opening the new ports, so that clients can never reach them through the
+        // relay, even briefly.
+        peers.setHostAddresses(own);
+        peers.setRelayEndpoints(relayed, RelaySettingsFactory.listening(next, dependencies));
+        return server.move(
+                        RelaySettingsFactory.listeners(next),
+                        RelaySettingsFactory.addresses(next),
+                        "the relay no longer listens on that address")
+                .whenComplete((ended, failure) -> {
+                    if (failure == null) {
+                        before.watch().stop();
+                        placement = new Placement(
+                                next, relayed, HostAddressWatcher.watch(next, own, peers::setHostAddresses));
+                    }
+                })
+                .thenCompose(ended -> applyRoutes().thenApply(applied -> ended));
+    }
+
+    /** Sets the routes on which this relay reaches the cluster's other relays without crossing a NAT. */
+    public void setRoutesToOthers(List<NatBypassRoute> routes) {
+        if (!routes.equals(routesToOthers)) {
+            routesToOthers = List.copyOf(routes);
+            applyRoutes();
+        }
+    }
+
+    /**
+     * Installs the current NAT-bypassing routes on every event loop. Each event loop reads the latest routes itself, so
+     * the order of concurrent calls does not matter.
+     */
+    private CompletionStage<Void> applyRoutes() {
+        return server.onEachRelay(relay -> {
+            List<NatBypassRoute> routes = new ArrayList<>(NatBypassRoutePlanner.own(plan()));
+            routes.addAll(routesToOthers);
+            relay.setDirectRoutes(new NatBypassRoutes(routes));
+        });
+    }
+
+    public RelayAddressPlan plan() {
+        return placement.plan();
+    }
+
+    public String realm() {
+        return dependencies.realm();
+    }
+
+    public AccountQuotas quotas() {
+        return quotas;
+    }
+
+    /** Returns the relay port range and its usage. */
+    public PortPool ports() {
+        return ports;
+    }
+
+    /**
+     * Returns the load in percent: the utilization of the allocation quota or of the relay ports, whichever is higher.
+     */
+    public int load() {
+        return load(quotas.total(), quotas.maxAllocations(), ports.inUse(), ports.size());
+    }
+
+    public static int load(int allocations, int maxAllocations, int ports, int maxPorts) {
+        long used = Math.max(100L * allocations / Math.max(1, maxAllocations), 100L * ports / Math.max(1, maxPorts));
+        return (int) Math.min(100, used);
+    }
+
+    public List<RelayCounters> counters() {
+        return server.relayCounters();
+    }
+
+    public List<NetCounters> netCounters() {
+        return server.netCounters();
+    }
+
+    /** Returns the number of open client connections over TCP, TLS and DTLS. */
+    public int connections() {
+        return server.connections();
+    }
+
+    public long bufferedBytes() {
+        return server.bufferedBytes();
+    }
+
+    /** Returns a snapshot of all allocations. */
+    public CompletionStage<List<AllocationView>> allocations() {
+        ConcurrentLinkedQueue<AllocationView> views = new ConcurrentLinkedQueue<>();
+        return server.onEachRelay(relay -> relay.forEach(views::add)).thenApply(all -> List.copyOf(views));
+    }
+
+    public CompletionStage<RelayUsage> usage() {
+        return allocations().thenApply(views -> RelayUsage.of(counters(), views));
+    }
+
+    /**
+     * Takes over a connection that a shared port has accepted; see {@link RelayServer#adopt(Channel,
+     * RelayServer.Adopted)}.
+     */
+    public CompletionStage<Void> adopt(Channel channel, RelayServer.AdoptedConnection info) {
+        return server.adopt(channel, info);
+    }
+
+    /** Ends all allocations. The relay keeps running. */
+    public CompletionStage<Void> endAllocations(String reason) {
+        return server.onEachRelay(relay -> {
+            List<AllocationView> all = new ArrayList<>();
+            relay.forEach(all::add);
+            all.forEach(allocation -> relay.end(allocation.id(), reason));
+        });
+    }
+
+    public CompletionStage<Void> stop(String reason) {
+        placement.watch().stop();
+        return server.stop(reason);
+    }
+}

@@ -1,0 +1,58 @@
+package org.trestle.runtime.shell;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Properties;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The version of a build and the Git commit from which it was made.
+ *
+ * <p>The distribution records both in {@code lib/build.properties}. They are not in a JAR, because every commit would
+ * then make Maven rebuild the modules that depend on that JAR.
+ *
+ * @param commit null if the build was not made in a Git checkout
+ */
+public record BuildInfo(String version, @Nullable String commit) {
+    private static final BuildInfo DEVELOPMENT = new BuildInfo("development", null);
+
+    /** The running build. It is read once, because an upgrade replaces the file before it restarts the process. */
+    public static final BuildInfo CURRENT = running();
+
+    /** Reads the record in a distribution's {@code lib} directory. Without one, the version is "development". */
+    public static BuildInfo read(Path lib) {
+        Properties recorded = new Properties();
+        try (InputStream in = Files.newInputStream(lib.resolve("build.properties"))) {
+            recorded.load(in);
+        } catch (IOException | IllegalArgumentException notADistribution) {
+            return DEVELOPMENT;
+        }
+        String commit = recorded.getProperty("commit", "");
+        return new BuildInfo(recorded.getProperty("version", DEVELOPMENT.version), commit.isEmpty() ? null : commit);
+    }
+
+    private static BuildInfo running() {
+        try {
+            Path jar = Path.of(BuildInfo.class
+                    .getProtectionDomain()
+                    .getCodeSource()
+                    .getLocation()
+                    .toURI());
+            return read(jar.resolveSibling("."));
+        } catch (URISyntaxException notAFile) {
+            return DEVELOPMENT;
+        }
+    }
+
+    /** Returns the version and the commit for an operator, such as {@code 1.0.0 (commit 13aa1e56)}. */
+    public String text() {
+        if (version.equals(DEVELOPMENT.version)) {
+            return version;
+        }
+        return version
+                + (commit == null ? " (commit unknown: not built in a Git checkout)" : " (commit " + commit + ")");
+    }
+}

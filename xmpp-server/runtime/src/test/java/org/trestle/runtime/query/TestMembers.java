@@ -1,0 +1,46 @@
+package org.trestle.runtime.query;
+
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntFunction;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.NodeRpc;
+
+/** A fake cluster that provides only its member list and RPCs. */
+public final class TestMembers {
+    private TestMembers() {}
+
+    /** The nodes are named {@code node1}, {@code node2} and so on. */
+    public static ClusterQuery clusterQuery(NodeId self, NodeRpc questions, NodeId... members) {
+        return new ClusterQuery(cluster(self, questions, members));
+    }
+
+    public static Cluster cluster(NodeId self, NodeRpc questions, NodeId... members) {
+        return named(number -> "node" + number, self, questions, members);
+    }
+
+    static Cluster named(IntFunction<String> names, NodeId self, NodeRpc questions, NodeId... members) {
+        List<ClusterStatus.Peer> peers = new ArrayList<>();
+        for (NodeId member : members) {
+            int number = peers.size() + 1;
+            NodeAddress address = new NodeAddress("10.61.7." + number, 5222);
+            peers.add(new ClusterStatus.Peer(member, names.apply(number), address, address, true, true, Duration.ZERO));
+        }
+        ClusterStatus status = new ClusterStatus(self, true, NodeRole.FOLLOWER, 4, self, null, null, 9, peers);
+        return (Cluster) Proxy.newProxyInstance(
+                TestMembers.class.getClassLoader(),
+                new Class<?>[] {Cluster.class},
+                (proxy, method, arguments) -> switch (method.getName()) {
+                    case "self" -> self;
+                    case "status" -> status;
+                    case "rpc" -> questions;
+                    default -> throw new UnsupportedOperationException(method.getName());
+                });
+    }
+}

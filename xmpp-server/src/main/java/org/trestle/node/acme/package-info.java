@@ -1,8 +1,0 @@
-/**
- * Obtains certificates through ACME (RFC 8555). One node orders a single certificate for the whole cluster and stores
- * it in the replicated state. Any node can answer the CA's challenges.
- */
-@NullMarked
-package org.trestle.node.acme;
-
-import org.jspecify.annotations.NullMarked;

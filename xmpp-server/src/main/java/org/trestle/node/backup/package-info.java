@@ -1,5 +1,0 @@
-/** Creates, verifies, restores and rolls back to backups. A backup contains the whole cluster in one encrypted file. */
-@NullMarked
-package org.trestle.node.backup;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Takes backups on a schedule, keeps the latest ones in a directory or an S3 bucket, and raises an alarm if they stop. */
-@NullMarked
-package org.trestle.node.backup.schedule;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The calls on the packaged call bridge: admission, presence, chat and moderation, and the interface to a media mode. */
-@NullMarked
-package org.trestle.node.bridge.call;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** A client for the WebSocket API of Janus and its VideoRoom plugin. */
-@NullMarked
-package org.trestle.node.bridge.janus.api;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The media mode in which the participants send their media directly to each other. */
-@NullMarked
-package org.trestle.node.bridge.mesh;
-
-import org.jspecify.annotations.NullMarked;

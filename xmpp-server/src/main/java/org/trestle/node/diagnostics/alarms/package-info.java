@@ -1,8 +1,0 @@
-/**
- * Alarms: conditions that need an operator's attention, with their duration and remedy. Each
- * {@link org.trestle.node.alarm.AlarmTracker.Source} checks one part of the node.
- */
-@NullMarked
-package org.trestle.node.diagnostics.alarms;
-
-import org.jspecify.annotations.NullMarked;

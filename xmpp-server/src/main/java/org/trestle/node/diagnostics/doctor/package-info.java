@@ -1,8 +1,0 @@
-/**
- * Diagnoses whether the server works. It collects the findings of all parts of the node, and lists causes before their
- * consequences.
- */
-@NullMarked
-package org.trestle.node.diagnostics.doctor;
-
-import org.jspecify.annotations.NullMarked;

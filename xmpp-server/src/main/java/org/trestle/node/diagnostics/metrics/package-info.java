@@ -1,5 +1,0 @@
-/** Produces the node's Prometheus metrics, and adds those that describe the node as a whole. */
-@NullMarked
-package org.trestle.node.diagnostics.metrics;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Keeps the recent activity of the nodes in memory for the dashboard and the console: the latest log lines, and the
- * activity statistics of the last 24 hours.
- */
-@NullMarked
-package org.trestle.node.diagnostics.monitoring;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The support bundle: diagnostic information from all nodes in one file, with secrets removed. */
-@NullMarked
-package org.trestle.node.diagnostics.support;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Drains a node before it is stopped, by moving its leadership, clients, call bridges and new TURN allocations to other
- * nodes.
- */
-@NullMarked
-package org.trestle.node.drain;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The connections that a node opens to the edges: one control link for each edge, and one data connection for each client. */
-@NullMarked
-package org.trestle.node.edge.link;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Resolves the addresses and interface names that operators give, and checks that ports are free. */
-@NullMarked
-package org.trestle.node.ports;
-
-import org.jspecify.annotations.NullMarked;

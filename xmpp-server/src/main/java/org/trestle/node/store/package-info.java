@@ -1,5 +1,0 @@
-/** The operator's side of the store: commands, alarms, diagnosis, backups, and the check before a member is removed. */
-@NullMarked
-package org.trestle.node.store;
-
-import org.jspecify.annotations.NullMarked;

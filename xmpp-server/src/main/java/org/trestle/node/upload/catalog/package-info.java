@@ -1,5 +1,0 @@
-/** The replicated metadata of uploads: slots, stored files and their locations, quotas and settings. */
-@NullMarked
-package org.trestle.node.upload.catalog;
-
-import org.jspecify.annotations.NullMarked;

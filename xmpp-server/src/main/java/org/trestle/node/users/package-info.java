@@ -1,5 +1,0 @@
-/** The commands that search the XMPP users, and that disable, enable and disconnect them. */
-@NullMarked
-package org.trestle.node.users;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The node's HTTPS server and its routes. To serve a new path, add an {@link org.trestle.net.http.HttpRoute} to the
- * list in {@link org.trestle.node.web.WebService}.
- */
-@NullMarked
-package org.trestle.node.web;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * The part of Bind 2 (XEP-0386) that concerns stored messages. The stream layer negotiates the binding itself.
- */
-@NullMarked
-package org.trestle.xmpp.feature.bind;
-
-import org.jspecify.annotations.NullMarked;

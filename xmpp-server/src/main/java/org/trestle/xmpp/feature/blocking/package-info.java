@@ -1,5 +1,0 @@
-/** Implements the Blocking Command (XEP-0191), with which an account blocks communication with other JIDs. */
-@NullMarked
-package org.trestle.xmpp.feature.blocking;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The replicated state of live calls: which call bridge hosts each call, and who is admitted to it. */
-@NullMarked
-package org.trestle.xmpp.feature.calls.live;
-
-import org.jspecify.annotations.NullMarked;

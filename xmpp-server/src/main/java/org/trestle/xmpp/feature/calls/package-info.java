@@ -1,5 +1,0 @@
-/** The server side of the protocol for calls in spaces; see {@code docs/reference/call-bridges.md}. */
-@NullMarked
-package org.trestle.xmpp.feature.calls;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Spaces, which are the permanent addresses of calls, and the policy for guests. Both are replicated and backed up. */
-@NullMarked
-package org.trestle.xmpp.feature.calls.space;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Implements XEP-0115: a hash of the server's service discovery information, which lets clients cache it. */
-@NullMarked
-package org.trestle.xmpp.feature.caps;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Implements Client State Indication (XEP-0352), which defers unimportant stanzas while a client is inactive. */
-@NullMarked
-package org.trestle.xmpp.feature.csi;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Implements External Service Discovery (XEP-0215). It gives the clients and components of this node the available
- * relays with individual credentials, and pushes changes.
- */
-@NullMarked
-package org.trestle.xmpp.feature.extdisco;
-
-import org.jspecify.annotations.NullMarked;

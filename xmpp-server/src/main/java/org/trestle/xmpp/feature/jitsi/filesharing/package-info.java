@@ -1,8 +1,0 @@
-/**
- * The list of a meeting's shared files, at {@code filesharing.<domain>}. The files themselves are stored on a web
- * server.
- */
-@NullMarked
-package org.trestle.xmpp.feature.jitsi.filesharing;
-
-import org.jspecify.annotations.NullMarked;

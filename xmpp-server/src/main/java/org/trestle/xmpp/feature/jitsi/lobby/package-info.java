@@ -1,5 +1,0 @@
-/** The lobby: users wait in a room at {@code lobby.<domain>} until a moderator of the meeting admits them. */
-@NullMarked
-package org.trestle.xmpp.feature.jitsi.lobby;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Message Archive Management (XEP-0313) for rooms: selects the part of the history that a query returns. May import
- * {@code feature.muc} and the packages that it imports.
- */
-@NullMarked
-package org.trestle.xmpp.feature.muc.archive;
-
-import org.jspecify.annotations.NullMarked;

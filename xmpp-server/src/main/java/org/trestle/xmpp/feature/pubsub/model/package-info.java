@@ -1,8 +1,0 @@
-/**
- * The data model of publish-subscribe: nodes with their configuration and access rules, items, events, limits and
- * errors.
- */
-@NullMarked
-package org.trestle.xmpp.feature.pubsub.model;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Sends pubsub event notifications, and learns from entity capabilities (XEP-0115) which resources want PEP
- * notifications.
- */
-@NullMarked
-package org.trestle.xmpp.feature.pubsub.notify;
-
-import org.jspecify.annotations.NullMarked;

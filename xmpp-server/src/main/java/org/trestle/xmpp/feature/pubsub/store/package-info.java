@@ -1,5 +1,0 @@
-/** Stores pubsub nodes, items, vCards and private XML as key-value records of the account that they belong to. */
-@NullMarked
-package org.trestle.xmpp.feature.pubsub.store;
-
-import org.jspecify.annotations.NullMarked;

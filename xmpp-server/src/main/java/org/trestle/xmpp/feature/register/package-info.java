@@ -1,7 +1,0 @@
-/**
- * Implements XEP-0077. Users can change their password, remove their account, and register one where that is enabled.
- */
-@NullMarked
-package org.trestle.xmpp.feature.register;
-
-import org.jspecify.annotations.NullMarked;

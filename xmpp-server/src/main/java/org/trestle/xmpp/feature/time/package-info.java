@@ -1,5 +1,0 @@
-/** Implements XEP-0202, which reports the server's time. */
-@NullMarked
-package org.trestle.xmpp.feature.time;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Establishes server-to-server streams in both directions: DNS, TCP, STARTTLS, SASL EXTERNAL and dialback. */
-@NullMarked
-package org.trestle.xmpp.federation.connect;
-
-import org.jspecify.annotations.NullMarked;

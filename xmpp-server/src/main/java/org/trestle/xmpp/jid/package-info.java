@@ -1,5 +1,0 @@
-/** Validates and canonicalizes XMPP addresses (RFC 7622). This package imports {@code auth.prep}. */
-@NullMarked
-package org.trestle.xmpp.jid;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Result Set Management (XEP-0059), which any feature can use to page a list. This package imports only xml and
- * stanza.
- */
-@NullMarked
-package org.trestle.xmpp.rsm;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,365 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.feature.calls.SpaceFixture.await;
+import static org.trestle.server.HostedSpace.LINK;
+import static org.trestle.server.HostedSpace.NS;
+import static org.trestle.server.HostedSpace.PASSCODE;
+import static org.trestle.server.HostedSpace.outcome;
+
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.budget.Principal;
+import org.trestle.cluster.budget.PrincipalClass;
+import org.trestle.feature.calls.live.CallAdmission;
+import org.trestle.feature.calls.live.CallAdmission.JoinCredentials;
+import org.trestle.feature.calls.live.RevokedGuestCleaner;
+import org.trestle.feature.calls.space.GuestPolicy;
+import org.trestle.feature.calls.space.GuestPolicyStore;
+import org.trestle.feature.calls.space.MeetingSpaceField;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.xml.Element;
+import org.trestle.server.HostedSpace.Person;
+
+/** Tests who gets into a call and stays in it, with the real node and the real call bridge. */
+final class CallEntranceTest {
+    private static final String INVITATION = "<invitation" + NS + " origin='https://join.example.com'/>";
+
+    private HostedSpace hosted;
+    private Person owner;
+    private Person bob;
+
+    @BeforeEach
+    void start() throws Exception {
+        hosted = new HostedSpace();
+        owner = hosted.person("owner");
+        bob = hosted.person("bob");
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        hosted.close();
+    }
+
+    private static void assertContains(String text, String... parts) {
+        for (String part : parts) {
+            assertTrue(text.contains(part), () -> part + " is missing in:\n" + text);
+        }
+    }
+
+    private List<Person> join(int count, String expected) throws Exception {
+        List<Person> people = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            people.add(hosted.person("guest" + i));
+            assertEquals(expected, people.get(i).join(LINK));
+        }
+        return people;
+    }
+
+    @Test
+    void aWaitingGuestLearnsNothingUntilAModeratorAdmitsIt() throws Exception {
+        hosted.set(MeetingSpaceField.WAITING_ROOM, "true");
+        assertEquals("waiting", bob.join(LINK));
+        hosted.advance(Duration.ofSeconds(36));
+        assertEquals("joined", owner.join(PASSCODE));
+        assertContains(owner.received(), "waiting-room='true'", "<guest nickname='" + bob.nickname + "' name='bob'");
+        bob.received();
+
+        owner.peer.message(Message.Type.GROUPCHAT, owner.call, "confidential");
+        owner.presence("<hand" + NS + "/>");
+        assertEquals("", bob.received());
+        assertEquals("not-acceptable", outcome(bob.ask(Iq.Type.GET, Jid.of(bob.call), INVITATION)));
+        assertEquals(
+                "not-acceptable",
+                outcome(bob.ask(Iq.Type.SET, owner.occupantJid(), "<jingle xmlns='urn:xmpp:jingle:1'/>")));
+        assertEquals("not-acceptable", bob.moderate("admit", bob));
+        assertEquals(
+                "item-not-found",
+                outcome(owner.ask(Iq.Type.SET, bob.occupantJid(), "<jingle xmlns='urn:xmpp:jingle:1'/>")));
+        assertEquals("waiting", bob.rejoin());
+
+        Person eve = hosted.person("eve");
+        assertEquals("waiting", eve.join(PASSCODE));
+        assertEquals("ok", owner.moderate("refuse", eve));
+        assertContains(eve.received(), "unavailable", "307", "<refused");
+        assertEquals("ok", owner.moderate("admit", bob));
+        assertContains(bob.received(), ">owner</nick>", "<joined");
+        assertEquals("waiting", eve.rejoin());
+
+        assertEquals("forbidden", bob.moderate("admit", eve));
+        assertEquals("ok", owner.moderate("promote", bob));
+        assertContains(bob.received(), "moderator='true'", "name='eve'");
+        assertEquals("forbidden", bob.moderate("promote", bob));
+        assertEquals("not-allowed", bob.moderate("remove", owner));
+        assertEquals("ok", bob.moderate("waiting-room-off", null));
+        assertContains(eve.received(), "<joined", "waiting-room='false'");
+        assertEquals("ok", owner.moderate("demote", bob));
+        assertEquals("forbidden", bob.moderate("waiting-room-on", null));
+    }
+
+    @Test
+    void aReloadKeepsTheSeatInAFullAndLockedCallButLeavingDoesNot() throws Exception {
+        assertEquals("joined", bob.join(LINK));
+        List<Person> guests = join(5, "joined");
+        assertEquals("resource-constraint", hosted.person("late").join(LINK));
+        assertEquals("joined", owner.join(PASSCODE));
+        assertEquals("ok", owner.moderate("mute", bob));
+        assertEquals("ok", owner.moderate("promote", bob));
+
+        bob.closeTab();
+        guests.get(0).closeTab();
+        assertEquals("resource-constraint", hosted.person("late").join(LINK));
+        assertEquals("ok", owner.moderate("lock", null));
+        String nickname = bob.nickname;
+        assertEquals("joined", bob.rejoin());
+        assertEquals("joined", guests.get(0).rejoin());
+        assertEquals(nickname, bob.nickname);
+        assertContains(bob.received(), "muted='true'", "audio='off'", "moderator='true'");
+
+        assertEquals("ok", bob.fetchTicket("ticket='" + bob.receipt + "'"));
+        guests.get(1).leave();
+        bob.leave();
+        assertEquals("not-allowed", bob.present());
+        assertEquals("not-allowed", guests.get(1).rejoin());
+        assertEquals("ok", owner.moderate("unlock", null));
+        assertEquals("ok", owner.moderate("waiting-room-on", null));
+        assertEquals("waiting", bob.rejoin());
+    }
+
+    @Test
+    void theOwnerAlwaysEntersAndNobodyElseHoldsManySeats() throws Exception {
+        for (int i = 0; i < 4; i++) {
+            assertEquals(
+                    i < 3 ? "joined" : "resource-constraint",
+                    hosted.person("bob").join(LINK));
+        }
+        join(3, "joined");
+        assertEquals("joined", owner.join(PASSCODE));
+        assertEquals("ok", owner.moderate("lock", null));
+        assertEquals("joined", hosted.person("owner").join("call='1000'"));
+        assertContains(owner.received(), "<replaced");
+    }
+
+    @Test
+    void seatsSurviveARestartAndAMoveOfTheCall() throws Exception {
+        Person carol = hosted.person("carol");
+        Person dan = hosted.person("dan");
+        Person waiter = hosted.person("waiter");
+        for (Person person : List.of(owner, bob, carol, dan)) {
+            assertEquals("joined", person.join(LINK));
+        }
+        carol.state += "<hand" + NS + "/>";
+        carol.presence("");
+        bob.state += "<hand" + NS + "/>";
+        bob.presence("");
+        assertEquals("ok", owner.moderate("promote", bob));
+        assertEquals("ok", owner.moderate("mute", carol));
+        assertEquals("ok", owner.moderate("waiting-room-on", null));
+        assertEquals("waiting", waiter.join(LINK));
+        assertEquals("ok", owner.moderate("lock", null));
+        dan.leave();
+
+        for (String bridge : List.of("cb1", "cb2")) {
+            hosted.replaceBridge(bridge);
+            assertEquals("not-allowed", dan.rejoin());
+            assertEquals("waiting", waiter.rejoin());
+            assertEquals("joined", bob.rejoin());
+            assertContains(
+                    bob.received(),
+                    "moderator='true' hand='2'",
+                    "locked='true'",
+                    "waiting-room='true'",
+                    "name='waiter'");
+            assertEquals("joined", carol.rejoin());
+            assertContains(carol.received(), "hand='1'", "muted='true'");
+            assertContains(carol.call, bridge);
+        }
+        assertEquals("ok", bob.moderate("lower-hand", carol));
+        String notices = carol.received();
+        assertTrue(notices.contains("<hand-lowered") && !notices.contains("hand='"), notices);
+        assertEquals("ok", bob.moderate("admit", waiter));
+        assertContains(waiter.received(), "<joined");
+    }
+
+    @Test
+    void aVacantSeatIsGivenUpAndADuplicatedTabReplacesTheFirst() throws Exception {
+        assertEquals("joined", owner.join(PASSCODE));
+        assertEquals("joined", bob.join(LINK));
+        Person copy = hosted.person("bob");
+        copy.receipt = bob.receipt;
+        assertEquals("joined", copy.rejoin());
+        assertContains(bob.received(), "<replaced");
+        assertFalse(owner.received().contains("unavailable"));
+
+        copy.closeTab();
+        hosted.advance(Duration.ofSeconds(22));
+        assertEquals("ok", owner.moderate("lock", null));
+        assertEquals("not-allowed", copy.rejoin());
+    }
+
+    @Test
+    void anAdmissionEndsWithItsOwnCredentialOnly() throws Exception {
+        Person carol = hosted.person("carol");
+        Person unused = hosted.person("unused");
+        assertEquals("joined", owner.join(LINK));
+        assertEquals("joined", bob.join(LINK));
+        assertEquals("joined", carol.join(PASSCODE));
+        assertEquals("ok", unused.fetchTicket(LINK));
+        Element invitation = carol.ask(Iq.Type.GET, Jid.of(carol.call), INVITATION)
+                .children()
+                .get(0);
+        assertContains(
+                invitation.toString().replace('"', '\''),
+                "name='Planning' link='https://join.example.com/join/1000?secret=link-secret' call='1000' passcode='2468'",
+                "qr='11111110");
+
+        hosted.set(MeetingSpaceField.SECRET, "another-secret");
+        assertEquals("not-authorized", unused.fetchTicket("ticket='" + unused.ticket + "'"));
+        assertEquals("not-acceptable", outcome(bob.ask(Iq.Type.GET, Jid.of(bob.call), INVITATION)));
+        assertContains(bob.received(), "<revoked");
+        assertEquals("not-authorized", unused.present());
+        assertEquals("not-authorized", bob.rejoin());
+        assertEquals("joined", carol.rejoin());
+
+        assertEquals("ok", unused.fetchTicket(PASSCODE));
+        hosted.set(MeetingSpaceField.PASSCODE, "1357");
+        assertEquals("not-authorized", unused.present());
+        assertEquals("not-authorized", carol.rejoin());
+        assertEquals("joined", carol.join("call='1000' passcode='1357'"));
+        hosted.set(MeetingSpaceField.NON_MEMBER_ACCESS, "false");
+        hosted.heartbeat();
+        assertContains(carol.received(), "<revoked");
+        assertEquals("joined", owner.rejoin());
+    }
+
+    @Test
+    void aGuestAccountExpiresWhenThePolicyClosesItsWayIn() throws Exception {
+        TestCluster.Node node = hosted.node;
+        CallAdmission admission =
+                new CallAdmission(node, node.callBridges, hosted.cluster.timers::now, new SecureRandom());
+        try (var unused =
+                new RevokedGuestCleaner(node, node.accounts, hosted.cluster.timers, Runnable::run, node.registry)) {
+            Map<String, JoinCredentials> guests = Map.of(
+                    "linked@trestle.test", new JoinCredentials("1000", "", "link-secret"),
+                    "typed@trestle.test", new JoinCredentials("1000", "2468", ""));
+            guests.forEach((guest, credentials) -> {
+                await(node.accounts.addGuest(
+                        guest, "password", hosted.cluster.timers.now().plusSeconds(3600)));
+                await(admission.recordGuest(guest, hosted.space, admission.grant(hosted.space, credentials, null)));
+            });
+            await(new GuestPolicyStore(node.tables).change(Map.of(GuestPolicy.ALLOW_WEBLINK_ACCESS, "false")));
+            hosted.advance(RevokedGuestCleaner.DELAY.multipliedBy(3));
+            assertFalse(isAlive("linked@trestle.test"));
+            assertTrue(isAlive("typed@trestle.test"));
+        }
+    }
+
+    @Test
+    void guestsOfOneSpaceShareItsAllowance() throws Exception {
+        TestCluster.Node node = hosted.node;
+        CallAdmission admission =
+                new CallAdmission(node, node.callBridges, hosted.cluster.timers::now, new SecureRandom());
+        String guest = "guest@trestle.test";
+        await(node.accounts.addGuest(
+                guest, "password", hosted.cluster.timers.now().plusSeconds(3600)));
+        await(admission.recordGuest(
+                guest, hosted.space, admission.grant(hosted.space, new JoinCredentials("1000", "2468", ""), null)));
+
+        Principal principal = hosted.person("guest").peer.endpoint().principal();
+        assertEquals(PrincipalClass.GUEST, principal.type());
+        assertTrue(
+                principal
+                        .payers()
+                        .containsAll(Principal.space(hosted.space.id()).payers()),
+                principal.toString());
+    }
+
+    private boolean isAlive(String guest) {
+        return hosted.node.accounts.exists(guest)
+                && Objects.requireNonNull(hosted.node.accounts.status(guest).expiry())
+                        .isAfter(hosted.cluster.timers.now());
+    }
+
+    @Test
+    void aClientThatDoesNotHoldItsSeatLeavesWithAnyUnavailablePresence() throws Exception {
+        assertEquals("joined", owner.join(PASSCODE));
+        assertEquals("ok", bob.fetchTicket(LINK));
+        bob.state = "<media" + NS + " audio='on' video='camera' screen='on' quality='poor'/>";
+        bob.presence("<ticket" + NS + ">" + bob.ticket + "</ticket>");
+        assertContains(owner.received(), "video='camera' screen='on' quality='poor'");
+        assertEquals("ok", owner.moderate("lock", null));
+        bob.peer.send(Presence.of(Presence.Type.UNAVAILABLE, null, bob.occupantJid()));
+        assertEquals("not-allowed", bob.rejoin());
+    }
+
+    @Test
+    void usersManageOnlyTheirOwnSpacesWithinTheQuota() throws Exception {
+        await(new GuestPolicyStore(hosted.node.tables).change(Map.of(), 2));
+        for (int i = 0; i < 8; i++) {
+            hosted.person("bob")
+                    .peer
+                    .send(Iq.of(
+                            Iq.Type.SET,
+                            null,
+                            Jid.of(TestCluster.DOMAIN),
+                            "a" + i,
+                            Element.parse("<space" + NS + " action='add' name='Mine' waiting-room='true'/>")));
+        }
+        hosted.settle();
+        assertEquals("not-allowed", outcome(changeSpace(bob, "action='add' name='Third'")));
+        List<Element> own = bob.ask(Iq.Type.GET, Jid.of(TestCluster.DOMAIN), "<spaces" + NS + "/>")
+                .children()
+                .get(0)
+                .children();
+        assertEquals(2, own.size());
+        assertEquals("joined", bob.join("call='" + own.get(0).attribute("call") + "'"));
+        assertContains(bob.received(), "owner='true'", "waiting-room='true'");
+
+        String id = " id='" + own.get(0).attribute("id") + "'";
+        assertEquals("item-not-found", outcome(changeSpace(owner, "action='del'" + id)));
+        assertEquals("item-not-found", outcome(changeSpace(owner, "action='set' name='Stolen'" + id)));
+        for (String invalid : List.of("name=' '", "name='" + "x".repeat(201) + "'", "guests='perhaps'")) {
+            assertEquals("bad-request", outcome(changeSpace(bob, "action='set' " + invalid + id)));
+        }
+        assertEquals("ok", outcome(changeSpace(bob, "action='del'" + id)));
+        assertEquals("ok", outcome(changeSpace(bob, "action='add' name='Third'")));
+        await(hosted.node.accounts.addGuest(
+                "guest@trestle.test", "password", hosted.cluster.timers.now().plusSeconds(60)));
+        assertEquals("forbidden", outcome(changeSpace(hosted.person("guest"), "action='add' name='Free'")));
+
+        await(hosted.spaces.removeOwners(account -> true));
+        assertEquals(
+                List.of("Planning"),
+                hosted.spaces.list().stream().map(space -> space.displayName()).toList());
+    }
+
+    private static Stanza changeSpace(Person user, String attributes) throws Exception {
+        return user.ask(Iq.Type.SET, Jid.of(TestCluster.DOMAIN), "<space" + NS + " " + attributes + "/>");
+    }
+
+    @Test
+    void passcodeGuessesOfManyAccountsShareOneLimitThatSparesTheLinkAndTheOwner() throws Exception {
+        for (int user = 0; user < 5; user++) {
+            Person guesser = hosted.person("guesser" + user);
+            for (int i = 0; i < 10; i++) {
+                assertEquals("not-authorized", guesser.fetchTicket("call='1 000' passcode='" + i + "'"));
+            }
+        }
+        assertEquals("policy-violation", bob.fetchTicket(PASSCODE));
+        assertEquals("ok", bob.fetchTicket(LINK));
+        assertEquals("ok", owner.fetchTicket(PASSCODE));
+    }
+}
