@@ -21,6 +21,17 @@
     <module>cluster</module>
     <module>component-auth</module>
     <module>turn-relay</module>
+    <!-- xmpp-server is a JAR module and cannot aggregate, so its nested modules are listed here, lowest first. -->
+    <module>xmpp-server/protocol</module>
+    <module>xmpp-server/net</module>
+    <module>xmpp-server/store</module>
+    <module>xmpp-server/runtime</module>
+    <module>xmpp-server/edge</module>
+    <module>xmpp-server/bridge</module>
+    <module>xmpp-server/core</module>
+    <module>xmpp-server/admin</module>
+    <module>xmpp-server/features</module>
+    <module>xmpp-server/operations</module>
     <module>xmpp-server</module>
     <module>deploy</module>
   </modules>
@@ -139,6 +150,104 @@
         <groupId>org.trestle</groupId>
         <artifactId>turn-relay</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>net</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>net</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>store</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>store</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>runtime</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>runtime</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>edge</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>edge</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>bridge</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>core</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>admin</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>admin</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>features</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>features</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>operations</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>operations</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>org.trestle</groupId>

@@ -82,6 +82,16 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
+      <source>../xmpp-server/edge/target/edge.libraries</source>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>../xmpp-server/bridge/target/bridge.libraries</source>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>src/dist/conf/trestle.conf</source>
       <outputDirectory>conf</outputDirectory>
       <fileMode>0644</fileMode>
@@ -138,7 +148,7 @@
       <excludes>
         <exclude>org.trestle:deploy</exclude>
       </excludes>
-      <!-- The file names omit the version, because the launchers refer to xmpp-server.jar. -->
+      <!-- The file names omit the version, because the launcher refers to them. -->
       <outputFileNameMapping>${artifact.artifactId}.${artifact.extension}</outputFileNameMapping>
       <fileMode>0644</fileMode>
     </dependencySet>

@@ -42,6 +42,20 @@ final class ArchitecturePageTest {
     }
 
     @Test
+    void everyPackageInTheIndexExists() throws IOException {
+        String index = Files.readString(PAGE).split("\\| Subject \\|", 2)[1].split("\n\n", 2)[0];
+        List<Path> files = Repository.javaFiles("src/main");
+        List<String> unknown = Pattern.compile("`([a-z][a-z0-9.]*)`")
+                .matcher(index)
+                .results()
+                .map(name -> name.group(1))
+                .filter(name -> files.stream()
+                        .noneMatch(file -> file.toString().contains("/org/trestle/" + name.replace('.', '/') + "/")))
+                .toList();
+        assertEquals(List.of(), unknown, "update " + PAGE);
+    }
+
+    @Test
     void unknownNamesAreReported() throws IOException {
         assertEquals(
                 List.of("`NoSuchRouter`", "`Router.noSuchMethod()`"),

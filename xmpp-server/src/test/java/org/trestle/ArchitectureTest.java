@@ -1,20 +1,30 @@
 package org.trestle;
 
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
+import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.architecture.ArchitectureRules;
+import org.trestle.testing.Repository;
 
+/** Checks the rules within {@code xmpp-server} and its nested modules. The compiler enforces those between modules. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ArchitectureTest {
-    private static final String MUC = "org.trestle.xmpp.feature.muc";
+    private static final String MUC = "org.trestle.feature.muc";
     private static final String STREAM = "org.trestle.xmpp.stream";
     private static final String XMPP = "org.trestle.xmpp.";
+    private static final String SERVER = "org.trestle.server";
 
-    /** The packages of the XMPP server, lowest first. None may import one that is listed after it. */
-    private static final List<String> LAYERS = List.of(
+    /** The packages of the module {@code core}, lowest first. None may import one that is listed after it. */
+    private static final List<String> CORE_LAYERS = List.of(
             "stream..",
             "policy",
             "endpoint..",
@@ -27,60 +37,96 @@ final class ArchitectureTest {
             "route.component",
             "route",
             "component",
-            "federation..",
-            "feature..",
-            "server");
+            "feature");
+
+    private ArchitectureRules rules;
+
+    @BeforeAll
+    void loadClasses() throws IOException {
+        rules = ArchitectureRules.ofModules(Repository.modules().stream()
+                .filter(module -> module.startsWith(Repository.file("xmpp-server")))
+                .toList());
+    }
+
+    private static String[] packages(String names) {
+        return Arrays.stream(names.split(" "))
+                .map(name -> "org.trestle." + name + "..")
+                .toArray(String[]::new);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "xmpp-server/protocol, protocol",
+        "xmpp-server/net, net",
+        "xmpp-server/store, store",
+        "xmpp-server/runtime, runtime",
+        "xmpp-server/edge, edge",
+        "xmpp-server/bridge, bridge",
+        "xmpp-server/core, xmpp",
+        "xmpp-server/admin, admin",
+        "xmpp-server/features, feature server",
+        "xmpp-server/operations, operations",
+        "xmpp-server, node"
+    })
+    void aPackageNameTellsTheModule(String module, String roots) {
+        DescribedPredicate<JavaClass> inModule = DescribedPredicate.describe(
+                "are in " + module,
+                type -> type.getSource().orElseThrow().getUri().getPath().contains("/" + module + "/target/"));
+        rules.holds(classes().that(inModule).should().resideInAnyPackage(packages(roots)));
+    }
 
     @Test
-    void followsTheArchitectureRules() {
-        ArchitectureRules rules = ArchitectureRules.of("org.trestle")
-                .hasNoCycles()
-                .neverSleeps()
-                .neverBlocks("org.trestle.node..")
+    void packagesHaveNoCycles() {
+        rules.hasNoCycles();
+    }
+
+    @Test
+    void onlyCommandsAndBackgroundWorkBlock() {
+        rules.neverSleeps()
+                .neverBlocks(packages(
+                        "node runtime admin operations feature.upload feature.turn feature.ldap feature.edge bridge"))
                 .hasNoSynchronizedMethods()
-                .usesNoDefaultExecutors()
-                .usesSharedMechanisms()
-                .confines("org.trestle.cluster.raft..", "org.trestle.cluster..", "org.trestle.node..")
-                .keepsOut("org.trestle.node..", "org.trestle.net..")
-                // Features register themselves and their commands, and know nothing else of the node.
-                .holds(noClasses()
-                        .that()
-                        .resideInAPackage("org.trestle.xmpp..")
-                        .should()
-                        .dependOnClassesThat(resideInAPackage("org.trestle.node..")
-                                .and(resideOutsideOfPackages(
-                                        "..node.subsystem", "..node.console", "..node.config", "..node.shell"))))
-                .confines(
-                        "org.trestle.node..",
-                        "org.trestle.node..",
-                        "org.trestle.edge..",
-                        XMPP + "feature.*..",
-                        XMPP + "server")
-                .keepsOut("org.trestle.xmpp..", "org.trestle.net..")
-                .keepsOut(
-                        "io.netty.channel..",
-                        "org.trestle.xmpp.jid..",
-                        "org.trestle.xmpp.xml..",
-                        "org.trestle.xmpp.stanza..")
-                .keepsOut(
-                        "org.trestle.xmpp.stream..",
-                        "org.trestle.xmpp.jid..",
-                        "org.trestle.xmpp.xml..",
-                        "org.trestle.xmpp.stanza..")
+                .usesNoDefaultExecutors();
+    }
+
+    @Test
+    void sharedMechanismsAreNotCopied() {
+        rules.usesSharedMechanisms();
+    }
+
+    @Test
+    void onlyTheAssemblyChoosesTheRaftEngine() {
+        rules.confines("org.trestle.cluster.raft..", "org.trestle.node..");
+    }
+
+    @Test
+    void theCoreHasLayers() {
+        for (int i = 1; i < CORE_LAYERS.size(); i++) {
+            rules.keepsOut(
+                    XMPP + CORE_LAYERS.get(i),
+                    CORE_LAYERS.subList(0, i).stream()
+                            .map(lower -> XMPP + lower)
+                            .toArray(String[]::new));
+        }
+        rules.keepsOut("io.netty.channel..", "org.trestle.protocol..")
                 .keepsOut(STREAM + ".*..", STREAM)
                 .keepsOut(STREAM + ".c2s", STREAM + ".transport..", STREAM + ".component")
                 .keepsOut(STREAM + ".component", STREAM + ".transport..", STREAM + ".c2s")
-                .keepsOut(STREAM + ".transport.tcp", STREAM + ".transport.websocket", STREAM + ".transport.bosh")
-                .keepsOut(MUC + ".protocol", MUC + ".model", MUC + ".store", MUC + ".delivery", MUC + ".commit")
+                .keepsOut(STREAM + ".transport.tcp", STREAM + ".transport.websocket", STREAM + ".transport.bosh");
+    }
+
+    /** Routing and features reach stream management and replication only through the interfaces of session. */
+    @Test
+    void featuresDoNotReachIntoTheCore() {
+        rules.confines(XMPP + "sm", XMPP + "sm", XMPP + "replication", SERVER)
+                .confines(XMPP + "replication", XMPP + "replication", SERVER)
+                .keepsOut(SERVER, "org.trestle.feature..")
+                .confines(XMPP + "route.delivery", XMPP + "route..", "org.trestle.feature.federation..", SERVER);
+    }
+
+    @Test
+    void roomsHaveLayers() {
+        rules.keepsOut(MUC + ".protocol", MUC + ".model", MUC + ".store", MUC + ".delivery", MUC + ".commit")
                 .keepsOut(MUC + ".delivery", MUC + ".model", MUC + ".store", MUC + ".protocol", MUC + ".maintenance");
-        for (int i = 1; i < LAYERS.size(); i++) {
-            rules.keepsOut(
-                    XMPP + LAYERS.get(i),
-                    LAYERS.subList(0, i).stream().map(lower -> XMPP + lower).toArray(String[]::new));
-        }
-        // Routing and features reach stream management and replication only through the interfaces of session.
-        rules.confines(XMPP + "sm", XMPP + "sm", XMPP + "replication", XMPP + "server")
-                .confines(XMPP + "replication", XMPP + "replication", XMPP + "server")
-                .keepsOut(XMPP + "route.delivery", XMPP + "feature..", XMPP + "component", XMPP + "replication");
     }
 }

@@ -11,10 +11,14 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** The architecture rules that apply to every module. */
 public final class ArchitectureRules {
@@ -27,19 +31,23 @@ public final class ArchitectureRules {
     private final JavaClasses main;
     private final JavaClasses all;
 
-    private ArchitectureRules(String root) {
-        main = new ClassFileImporter()
-                .withImportOption(new ImportOption.DoNotIncludeTests())
-                .withImportOption(new ImportOption.DoNotIncludeJars())
-                .importPackages(root);
-        all = new ClassFileImporter()
-                .withImportOption(new ImportOption.DoNotIncludeJars())
-                .importPackages(root);
+    private ArchitectureRules(Function<ClassFileImporter, JavaClasses> load) {
+        ClassFileImporter importer = new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeJars());
+        main = load.apply(importer.withImportOption(new ImportOption.DoNotIncludeTests()));
+        all = load.apply(importer);
     }
 
     /** Loads the classes below a package, in the module whose test calls this. */
     public static ArchitectureRules of(String root) {
-        return new ArchitectureRules(root);
+        return new ArchitectureRules(importer -> importer.importPackages(root));
+    }
+
+    /** Loads the classes that Maven has compiled in the directories of several modules. */
+    public static ArchitectureRules ofModules(List<Path> modules) {
+        List<Path> directories = modules.stream()
+                .flatMap(module -> Stream.of(module.resolve("target/classes"), module.resolve("target/test-classes")))
+                .toList();
+        return new ArchitectureRules(importer -> importer.importPaths(directories));
     }
 
     /** Checks that packages have no import cycles. */

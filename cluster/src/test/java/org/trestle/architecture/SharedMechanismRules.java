@@ -52,8 +52,9 @@ final class SharedMechanismRules {
                 .anyMatch(field -> field.getName().matches("MAX_(.*_)?(ATTEMPTS|CONFLICTS|RETRIES)"));
     }
 
+    /** LDAP, TURN and uploads are features whose tasks run even while XMPP is disabled. */
     private static boolean belongsToXmpp(JavaClass type) {
-        return type.getPackageName().startsWith("org.trestle.xmpp")
+        return type.getPackageName().matches("org\\.trestle\\.(xmpp|server|feature(?!\\.(ldap|turn|upload)))\\b.*")
                 || type.getDirectDependenciesFromSelf().stream()
                         .anyMatch(dependency ->
                                 dependency.getTargetClass().getSimpleName().matches("Feature(Services|Context)"));

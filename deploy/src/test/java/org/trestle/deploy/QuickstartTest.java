@@ -61,10 +61,11 @@ final class QuickstartTest {
         Path deploy = root.resolve("deploy");
         Path bin = deploy.resolve("target/trestle/bin");
         Files.createDirectories(bin);
-        for (String sources : List.of("deploy/src/main", "deploy/src/dist")) {
+        for (String sources : List.of("deploy/src/main", "deploy/src/dist", "xmpp-server/core/src/main")) {
             Files.createDirectories(root.resolve(sources));
         }
         Files.createFile(root.resolve("pom.xml"));
+        Files.createFile(root.resolve("xmpp-server/core/pom.xml"));
         Files.createFile(deploy.resolve("pom.xml"));
         Files.createFile(deploy.resolve("target/deploy.jar"));
         program(bin.resolve("trestle"), NODE);
