@@ -21,7 +21,7 @@ import org.trestle.cluster.api.DiskCondition;
 
 /** What three real nodes do when some of them report a stalled disk. {@code HistoriesIT} freezes real disks. */
 final class DiskStallTest {
-    private static final String TABLE = "upload-policy";
+    private static final String TABLE = "older-api";
 
     @TempDir
     Path data;
