@@ -9,7 +9,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.trestle.edge.TestEdge;
@@ -23,9 +22,7 @@ import org.trestle.xmpp.stream.WireClient;
 final class EdgeFixture implements AutoCloseable {
     static final String PUBLISHED = "join.example.net";
 
-    private static final AtomicInteger COUNT = new AtomicInteger();
-
-    private final String address = "127.29.0." + COUNT.incrementAndGet();
+    private final String address = TestEdge.nextAddress();
     private final Node node;
 
     /** A TURN server from an XEP-0215 answer. */

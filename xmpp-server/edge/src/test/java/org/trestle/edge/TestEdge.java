@@ -39,7 +39,8 @@ public final class TestEdge implements AutoCloseable {
 
     private static final AtomicInteger COUNT = new AtomicInteger();
 
-    private final String network = "127.29." + COUNT.incrementAndGet() + ".";
+    private final String inner = nextAddress();
+    private final String outer = nextAddress();
     private final Options options;
     private final EdgeDataDirectory directory;
     private EnrollmentToken token;
@@ -62,12 +63,18 @@ public final class TestEdge implements AutoCloseable {
         start();
     }
 
+    /** Returns an unused loopback address. Each process has its own subnet, because test classes run in parallel. */
+    public static String nextAddress() {
+        long process = ProcessHandle.current().pid();
+        return "127." + (1 + process / 256 % 250) + "." + process % 256 + "." + (1 + COUNT.getAndIncrement() % 250);
+    }
+
     public String inner() {
-        return network + "1";
+        return inner;
     }
 
     public String outer() {
-        return network + "2";
+        return outer;
     }
 
     public InetSocketAddress tunnel() {

@@ -2,9 +2,11 @@ package org.trestle.feature.calls;
 
 import java.security.SecureRandom;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import org.trestle.admin.capability.Capability;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.cluster.api.Cluster;
@@ -18,6 +20,7 @@ import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.feature.calls.admin.CallsCapability;
 import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.CallAdmission;
 import org.trestle.feature.calls.live.LiveCallStore;
@@ -28,7 +31,7 @@ import org.trestle.feature.calls.space.MeetingSpaceStore;
 
 /** The stores for spaces on a cluster that has only tables and a directory, both in memory. */
 public final class SpaceFixture implements Cluster {
-    private final Tables tables = new LocalTables();
+    private final Tables tables = new LocalTables(Capability.catalogOf(List.of(CallsCapability.DECLARATION)));
     private final ClusterSessionDirectory directory = new LocalDirectory();
     private final SecureRandom random = new SecureRandom();
 
