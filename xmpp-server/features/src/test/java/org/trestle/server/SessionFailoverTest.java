@@ -7,12 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -72,6 +75,28 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         third.expectMessage("1");
         bob.chat(alice.jid, "3");
         third.expectMessage("3");
+    }
+
+    /** The second node is the standby of both the session's previous node and its new one. */
+    @Test
+    void lateRecordsOfThePreviousNodeDoNotChangeTheNewReplica() throws Exception {
+        String id = enabled(alice);
+        cluster.settle();
+        List<ByteBuf> delayed = new CopyOnWriteArrayList<>();
+        cluster.node(0).dropsFrames =
+                frame -> FrameType.isReplication(frame) && delayed.add(Unpooled.copiedBuffer(frame));
+        alice.chat(alice.jid, "unreplicated");
+        loseNode(0);
+        Peer second = resumed(alice, 2, id, 0, 0);
+        cluster.settle();
+        assertFalse(delayed.isEmpty());
+        delayed.forEach(frame -> cluster.node(1).receiveDelayed(cluster.node(0).id, frame));
+        bob.chat(alice.jid, "1");
+        second.expectMessage("1");
+        loseNode(2);
+        Peer third = resumed(alice, 1, id, 1, 0);
+        bob.chat(alice.jid, "2");
+        third.expectMessage("2");
     }
 
     /** The client has sent the stanza, but its node fails before acknowledging it. */

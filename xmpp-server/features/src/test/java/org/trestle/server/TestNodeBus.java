@@ -115,6 +115,11 @@ abstract class TestNodeBus implements NodeBus {
         }
     }
 
+    /** Receives a frame that was delayed, whatever has become of its sender since. */
+    void receiveDelayed(NodeId from, ByteBuf frame) {
+        lanes.get(0).submit(() -> receiver.accept(from, frame)).syncUninterruptibly();
+    }
+
     private void arriving(Runnable arrival) {
         synchronized (jam) {
             if (jammed) {

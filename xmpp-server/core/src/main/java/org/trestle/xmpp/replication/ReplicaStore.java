@@ -136,6 +136,12 @@ final class ReplicaStore implements SessionReplicas {
         while (frame.isReadable()) {
             String session = StanzaCodec.text(frame);
             int kind = frame.getByte(frame.readerIndex());
+            if (kind != DELETE && kind != SNAPSHOT && !from.equals(sources.getOrDefault(session, from))) {
+                // A record of the session's previous node has arrived late, for example after a partition. It changes
+                // that node's state of the session, and would corrupt the counts and the queue of the newer replica.
+                SessionReplica.unknown().applyRecord(frame);
+                continue;
+            }
             if (!outdated.isEmpty()) {
                 outdated.remove(session);
             }
