@@ -141,6 +141,38 @@ final class HandoverTest extends ReplicatedClusterFixture {
     }
 
     @Test
+    void aMessageToTheAccountStaysBehindThoseThatABusyLoopHasBuffered() throws Exception {
+        alice.available(0);
+        String id = enabled(alice);
+        alice.breakConnection();
+        Peer carol = cluster.node(2).client("carol", "c");
+        TestCluster.Node destination = cluster.node(1);
+        cluster.log().stall(destination.id);
+        Peer resumed = new Peer(cluster.loop(), BareJid.of("alice@" + TestCluster.DOMAIN));
+        CompletableFuture<ResumeResult> resumption = alice.resuming(destination, resumed, id, 0);
+        until(() -> cluster.log().held(destination.id) == 1);
+        Runnable applyAtDestination = cluster.log().commitBeforeSubmitterApplies(destination.id);
+        cluster.settle();
+        carol.chat(alice.jid, "first");
+        cluster.settle();
+
+        CompletableFuture<Void> busy = new CompletableFuture<>();
+        destination.lanes.forEach(lane -> lane.execute(busy::join));
+        try {
+            long frames = cluster.frames();
+            carol.chat(alice.jid.bare(), "second");
+            FederatedNetwork.awaitCondition("the second message is sent", () -> cluster.frames() > frames);
+            applyAtDestination.run();
+            resumption.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } finally {
+            busy.complete(null);
+        }
+
+        resumed.expectMessage("first");
+        resumed.expectMessage("second");
+    }
+
+    @Test
     void aSessionSurvivesTheDrainOfEveryNodeWhileItsClientIsAway() throws Exception {
         String id = enabled(alice);
         bob.closeStream();

@@ -170,6 +170,19 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
                 && (now.waiting() || (now.node().equals(read.node()) && isIncoming.test(read.session())));
     }
 
+    /**
+     * Releases the stanzas that the caller's event loop has buffered for a session whose failover is over. The task that
+     * would release them may be queued behind the caller's stanza, which must not overtake them.
+     */
+    void releaseEarlier(Binding of) {
+        if (!buffersByLoop.isEmpty()) {
+            EventExecutor loop = bus.loop();
+            if (loop.inEventLoop()) {
+                release(loop, of);
+            }
+        }
+    }
+
     /** Releases the stanzas for a session. Must be called on {@code loop}. */
     private void release(EventExecutor loop, Binding of) {
         LoopBuffer loopBuffer = buffersByLoop.get(loop);

@@ -113,18 +113,20 @@ public final class StanzaDispatcher {
         Endpoint here = endpoint == null ? null : endpoints.get(endpoint);
         // A session that has moved or is failing over stays registered until its state has been captured. Stanzas that
         // are routed by their address are already forwarded or buffered then, and this one must not overtake them.
-        boolean hasMoved = here instanceof ClientSession session && isServedElsewhere(session);
+        Binding now = here instanceof ClientSession session ? bindingOf(session) : null;
+        boolean hasMoved = now != null && (now.waiting() || !isLocal(now.node()));
+        if (now != null && !hasMoved) {
+            failoverBuffer.releaseEarlier(now); // The session may have arrived here just now.
+        }
         if (here == null || hasMoved || !deliverLocally(here, recipient, envelope)) {
             handleMiss(endpoint == null ? "" : endpoint, here, recipient, envelope);
         }
     }
 
-    private boolean isServedElsewhere(ClientSession session) {
+    private @Nullable Binding bindingOf(ClientSession session) {
         FullJid jid = session.address();
         Binding now = directory.binding(jid.bareJid().toString(), jid.resource());
-        return now != null
-                && (now.waiting() || !isLocal(now.node()))
-                && now.session().equals(session.id());
+        return now != null && now.session().equals(session.id()) ? now : null;
     }
 
     /** Delivers to a local endpoint on its event loop. Returns false if that loop has shut down. */
