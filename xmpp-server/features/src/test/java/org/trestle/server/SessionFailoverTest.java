@@ -77,6 +77,23 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         third.expectMessage("3");
     }
 
+    @Test
+    void aNewLoginGetsTheMessagesOfAReplicaThatIsAboutToBeHandedOver() throws Exception {
+        String id = enabled(alice);
+        bob.chat(alice.jid, "1");
+        alice.expectMessage("1");
+        loseNode(0);
+        cluster.settle();
+        TestCluster.Node standby = cluster.node(1);
+        standby.jammed(true); // The handover waits for the last frames of the lost node.
+        alice.resuming(standby, new Peer(cluster.loop(), (BareJid) alice.jid.bare()), id, 0);
+        FederatedNetwork.awaitCondition(
+                "the session has moved", () -> standby.directory.waiting().isEmpty());
+        Peer next = standby.client("alice", "a");
+        standby.jammed(false);
+        next.expectMessage("1");
+    }
+
     /** The second node is the standby of both the session's previous node and its new one. */
     @Test
     void lateRecordsOfThePreviousNodeDoNotChangeTheNewReplica() throws Exception {

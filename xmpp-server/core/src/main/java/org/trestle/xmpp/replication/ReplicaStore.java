@@ -69,6 +69,9 @@ final class ReplicaStore implements SessionReplicas {
      */
     private final Set<String> outdated = ConcurrentHashMap.newKeySet();
 
+    /** The sessions whose replica is handed over as soon as the last frames of their lost node have arrived. */
+    private final Set<String> awaitingFrames = ConcurrentHashMap.newKeySet();
+
     private final MigratedSessionStateCache handovers;
 
     /**
@@ -336,10 +339,12 @@ final class ReplicaStore implements SessionReplicas {
     }
 
     private void handOverWhenDrained(String session, Departure move) {
+        awaitingFrames.add(session);
         cluster.bus().whenDrained(move.source, () -> {
             // If the new node has replicated the session meanwhile, the replica is a newer one and must stay.
             boolean isReplaced = !move.source.equals(sources.getOrDefault(session, move.source));
             SessionReplica replica = isReplaced ? null : removeReplica(session);
+            awaitingFrames.remove(session);
             if (replica == null) {
                 handoverFuture(move.moveId).completeExceptionally(unknownSession());
                 return;
@@ -367,6 +372,9 @@ final class ReplicaStore implements SessionReplicas {
      */
     void unbound(Binding binding) {
         departures.remove(binding.session());
+        if (awaitingFrames.contains(binding.session())) {
+            return; // The session's new node still gets the replica, and reroutes its stanzas.
+        }
         if (!binding.waiting()
                 && binding.node().equals(sources.get(binding.session()))
                 && replicas.containsKey(binding.session())
