@@ -53,6 +53,7 @@
     <helm.version>0.0.15</helm.version>
     <jackson.version>2.23.1</jackson.version>
     <jose4j.version>0.9.7</jose4j.version>
+    <nimbus.version>11.39</nimbus.version>
     <jacoco.version>0.8.16</jacoco.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jline.version>4.7.1</jline.version>
@@ -324,6 +325,18 @@
         <groupId>org.bitbucket.b_c</groupId>
         <artifactId>jose4j</artifactId>
         <version>${jose4j.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>oauth2-oidc-sdk</artifactId>
+        <version>${nimbus.version}</version>
+        <exclusions>
+          <!-- Only the mapping of JSON to beans needs ASM. It is unused, and Kryo requires another version. -->
+          <exclusion>
+            <groupId>org.ow2.asm</groupId>
+            <artifactId>asm</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.bouncycastle</groupId>
