@@ -84,7 +84,7 @@ enum LdapSchema {
                 };
     }
 
-    LdapUser user(String name, Entry entry, OpenLdapPasswordPolicies policies, Instant now) {
+    LdapUser user(String name, List<String> names, Entry entry, OpenLdapPasswordPolicies policies, Instant now) {
         byte[] guid = entry.getAttributeValueBytes(idAttribute);
         String id = this == ACTIVE_DIRECTORY && guid != null
                 ? HexFormat.of().formatHex(guid)
@@ -92,6 +92,7 @@ enum LdapSchema {
         String changed = text(entry, "entryCSN", "modifyTimestamp", "whenChanged");
         LdapUser user = new LdapUser(
                 name,
+                names,
                 entry.getDN(),
                 id,
                 password(entry, changed, policies, now),

@@ -87,6 +87,11 @@ record LdapSearchSettings(
         return Filter.createANDFilter(userFilter, Filter.createPresenceFilter(loginAttribute));
     }
 
+    /** Returns the filter for the entries that would be users if they had the login attribute. */
+    Filter usersWithoutName() {
+        return Filter.createANDFilter(userFilter, Filter.createNOTFilter(Filter.createPresenceFilter(loginAttribute)));
+    }
+
     /**
      * Returns the search filter for these login names. The filter is built from objects instead of text, so a name
      * cannot inject filter syntax.

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -36,6 +37,7 @@ public final class LdapSession {
 
     private static final int PAGE_ENTRIES = 500;
     private static final int NAMES_PER_LOOKUP = 100;
+    private static final String DN_PREFIX = "dn:";
 
     /** Active Directory's matching rule that follows nested groups. */
     private static final String IN_CHAIN = "1.2.840.113556.1.4.1941";
@@ -112,10 +114,15 @@ public final class LdapSession {
 
     /** Returns the entries with this login name. */
     public List<LdapUser> find(String name) throws LdapFailure {
+        return find(List.of(name)).getOrDefault(name, List.of());
+    }
+
+    /** Returns the entries that have one of these login names. Each entry is listed under all of its names. */
+    public Map<String, List<LdapUser>> find(List<String> names) throws LdapFailure {
         Map<String, List<LdapUser>> users = new HashMap<>();
-        Filter filter = layout.named(List.of(name));
-        requireComplete(searchUsers(filter, users));
-        return users.isEmpty() ? List.of() : withPermissions(users, filter).getOrDefault(name, List.of());
+        Filter filter = layout.named(names);
+        requireComplete(searchUsers(filter, users, new HashMap<>()));
+        return users.isEmpty() ? users : withPermissions(users, filter);
     }
 
     /**
@@ -125,7 +132,8 @@ public final class LdapSession {
      */
     public LdapUserListing list(Collection<String> known) throws LdapFailure {
         Map<String, List<LdapUser>> users = new TreeMap<>();
-        boolean complete = searchUsers(layout.allUsers(), users);
+        Map<String, String> rejected = new TreeMap<>();
+        boolean complete = searchUsers(layout.allUsers(), users, rejected);
         if (complete) {
             withPermissions(users, layout.allUsers());
         } else {
@@ -134,15 +142,48 @@ public final class LdapSession {
         List<String> absent =
                 known.stream().filter(name -> !users.containsKey(name)).toList();
         for (int start = 0; start < absent.size(); start += NAMES_PER_LOOKUP) {
-            Map<String, List<LdapUser>> more = new HashMap<>();
-            Filter filter = layout.named(absent.subList(start, Math.min(absent.size(), start + NAMES_PER_LOOKUP)));
-            requireComplete(searchUsers(filter, more));
-            withPermissions(more, filter).forEach(users::putIfAbsent);
+            List<String> names = absent.subList(start, Math.min(absent.size(), start + NAMES_PER_LOOKUP));
+            Map<String, List<LdapUser>> found = find(names);
+            names.stream().filter(found::containsKey).forEach(name -> users.put(name, found.get(name)));
         }
-        return new LdapUserListing(users, complete);
+        return new LdapUserListing(users, complete, describeRejected(rejected));
     }
 
-    private boolean searchUsers(Filter filter, Map<String, List<LdapUser>> users) throws LdapFailure {
+    /**
+     * Adds the entries that lack the login attribute to the rejected ones, and describes those that the required group
+     * would admit.
+     *
+     * @param rejected the reasons, by DN
+     */
+    private List<String> describeRejected(Map<String, String> rejected) throws LdapFailure {
+        search(
+                LdapLoginStep.SEARCH,
+                layout.base(),
+                layout.usersWithoutName(),
+                entry -> rejected.put(entry.getDN(), "it has no " + layout.loginAttribute()),
+                SearchRequest.NO_ATTRIBUTES);
+        String group = layout.requiredGroup();
+        if (group != null && !rejected.isEmpty()) {
+            Set<String> members = members(group, layout.userFilter());
+            // A POSIX group lists names instead of DNs, so it does not show whether such an entry is a member.
+            if (members.stream().allMatch(member -> member.startsWith(DN_PREFIX))) {
+                rejected.keySet().removeIf(dn -> !members.contains(normalized(dn)));
+            }
+        }
+        return rejected.entrySet().stream()
+                .map(each -> each.getKey() + ": " + each.getValue())
+                .toList();
+    }
+
+    private String whyUnusable(String value) {
+        return "its " + layout.loginAttribute() + " " + value
+                + (value.indexOf('@') >= 0 && !value.toLowerCase(Locale.ROOT).endsWith("@" + layout.domain())
+                        ? " is not in the domain " + layout.domain()
+                        : " is not valid as the local part of a JID");
+    }
+
+    private boolean searchUsers(Filter filter, Map<String, List<LdapUser>> users, Map<String, String> rejected)
+            throws LdapFailure {
         OpenLdapPasswordPolicies known = policies();
         Set<String> shadowAccounts = new HashSet<>();
         boolean complete = search(
@@ -154,12 +195,20 @@ public final class LdapSession {
                         shadowAccounts.add(entry.getDN());
                     }
                     String[] values = entry.getAttributeValues(layout.loginAttribute());
-                    Arrays.stream(values == null ? new String[0] : values)
+                    List<String> names = Arrays.stream(values == null ? new String[0] : values)
                             .map(layout::localPart)
                             .filter(Objects::nonNull)
                             .distinct()
-                            .forEach(name -> users.computeIfAbsent(name, first -> new ArrayList<>(1))
-                                    .add(layout.schema().user(name, entry, known, now)));
+                            .toList();
+                    names.forEach(name -> users.computeIfAbsent(name, first -> new ArrayList<>(1))
+                            .add(layout.schema().user(name, names, entry, known, now)));
+                    if (names.isEmpty()) {
+                        rejected.put(
+                                entry.getDN(),
+                                values == null
+                                        ? "the service account cannot read its " + layout.loginAttribute()
+                                        : whyUnusable(LdapSchema.text(entry, layout.loginAttribute())));
+                    }
                 },
                 layout.schema().attributes(layout.loginAttribute()));
         if (complete && known.supported() && !users.isEmpty()) {
@@ -219,8 +268,9 @@ public final class LdapSession {
         if (group != null) {
             Set<String> members = members(group, scope);
             users.values()
-                    .forEach(entries -> entries.replaceAll(user -> user.withPermission(
-                            members.contains(normalized(user.dn())) || members.contains(user.name()))));
+                    .forEach(entries ->
+                            entries.replaceAll(user -> user.withPermission(members.contains(normalized(user.dn()))
+                                    || user.names().stream().anyMatch(members::contains))));
         }
         return users;
     }
@@ -244,6 +294,7 @@ public final class LdapSession {
             namesByKey
                     .computeIfAbsent(normalized(user.dn()), first -> new ArrayList<>(1))
                     .add(user.name());
+            user.names().forEach(alias -> namesByKey.putIfAbsent(alias, List.of(user.name())));
             namesByKey.put(user.name(), List.of(user.name()));
         }
         Set<RosterGroup> groups = rosterGroups();
@@ -378,9 +429,9 @@ public final class LdapSession {
      */
     static String normalized(String dn) {
         try {
-            return "dn:" + DN.normalize(dn);
+            return DN_PREFIX + DN.normalize(dn);
         } catch (LDAPException invalid) {
-            return "dn:" + dn;
+            return DN_PREFIX + dn;
         }
     }
 }

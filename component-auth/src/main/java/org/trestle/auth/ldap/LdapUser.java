@@ -1,5 +1,6 @@
 package org.trestle.auth.ldap;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.ExternalAccountStore;
 
@@ -7,6 +8,7 @@ import org.trestle.auth.accounts.ExternalAccountStore;
  * A user's entry in the directory.
  *
  * @param name the login name as the normalised local part of a JID
+ * @param names all login names of the entry, in the directory's order; the login attribute may have several values
  * @param dn the distinguished name, as the server has returned it
  * @param entryId the permanent ID of the entry, or an empty string if the service account cannot read it
  * @param changeMarker changes when any attribute changes; empty if the directory does not tell
@@ -16,6 +18,7 @@ import org.trestle.auth.accounts.ExternalAccountStore;
  */
 public record LdapUser(
         String name,
+        List<String> names,
         String dn,
         String entryId,
         LdapPassword password,
@@ -43,10 +46,12 @@ public record LdapUser(
     LdapUser withUnreadable(String attribute) {
         return disabledBy != null
                 ? this
-                : new LdapUser(name, dn, entryId, password, changeMarker, displayName, null, attribute, permitted);
+                : new LdapUser(
+                        name, names, dn, entryId, password, changeMarker, displayName, null, attribute, permitted);
     }
 
     LdapUser withPermission(boolean inGroup) {
-        return new LdapUser(name, dn, entryId, password, changeMarker, displayName, disabledBy, unreadable, inGroup);
+        return new LdapUser(
+                name, names, dn, entryId, password, changeMarker, displayName, disabledBy, unreadable, inGroup);
     }
 }

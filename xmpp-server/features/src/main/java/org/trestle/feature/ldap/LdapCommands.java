@@ -163,11 +163,12 @@ public final class LdapCommands implements Subsystem {
             LdapDomain directory = service.trial(settings);
             if (!request.has(FORCE)) {
                 SyncPlan plan = directory.preview();
+                warn(request, plan.warnings);
                 if (plan.active.isEmpty() && plan.shadowed.isEmpty() && plan.problems.isEmpty()) {
                     throw new ConsoleException(
                             "the directory has no user who may log in; check --base, --type, --user-filter and --required-group, or add --force; nothing was changed");
                 }
-                plan.problems.forEach(problem -> request.progress("WARNING: " + TerminalEscaper.of(problem)));
+                warn(request, plan.problems);
                 warnOfLocalAccounts(request, domain, plan.shadowed);
                 result = "users who may log in: " + plan.active.size();
             }
@@ -232,6 +233,10 @@ public final class LdapCommands implements Subsystem {
         return pem.toString();
     }
 
+    private static void warn(ConsoleRequest request, List<String> warnings) {
+        warnings.forEach(warning -> request.progress("WARNING: " + TerminalEscaper.of(warning)));
+    }
+
     private static void warnOfLocalAccounts(ConsoleRequest request, String domain, List<String> names) {
         if (!names.isEmpty()) {
             request.progress("WARNING: these users have local accounts, which the directory does not control: "
@@ -288,6 +293,7 @@ public final class LdapCommands implements Subsystem {
             throw new ConsoleException(ErrorCategory.BUSY, "the directory cannot be used: " + failure.description());
         }
         Await.appliedEverywhere(cluster);
+        warn(request, report.warnings());
         warnOfLocalAccounts(request, domain, report.shadowed());
         String summary = "users who may log in: " + report.users() + "; accounts created: " + report.created()
                 + ", suspended: " + report.suspended() + ", replaced: " + report.replaced()

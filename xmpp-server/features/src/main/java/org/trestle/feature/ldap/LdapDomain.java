@@ -55,6 +55,7 @@ final class LdapDomain {
             int replaced,
             int remaining,
             List<String> shadowed,
+            List<String> warnings,
             List<String> problems) {}
 
     private final LdapClient client;
@@ -98,6 +99,14 @@ final class LdapDomain {
             return PasswordVerdict.refused(login.refusal());
         }
         LdapUser user = Objects.requireNonNull(login.user());
+        List<String> accountNames = accountNames(user);
+        if (!accountNames.contains(name)) {
+            trace.record(
+                    LdapLoginStep.ACCOUNT,
+                    false,
+                    "the entry has several login names, and its account is " + accountNames.get(0) + "@" + domain);
+            return PasswordVerdict.refused(LoginRefusal.NO_ACCOUNT);
+        }
         for (int attempt = 0; attempt <= MAX_LOGIN_ATTEMPTS; attempt++) {
             ExternalAccountStore.AccountState account = links.read(writer.jid(user));
             if (account == null) {
@@ -132,6 +141,13 @@ final class LdapDomain {
             }
         }
         throw new ConsoleException("the account " + writer.jid(user) + " is being changed concurrently; try again");
+    }
+
+    private List<String> accountNames(LdapUser user) throws LdapFailure {
+        Map<String, List<LdapUser>> entries = user.names().size() == 1
+                ? Map.of()
+                : client.call(LdapLoginStep.Trace.NONE, session -> session.find(user.names()));
+        return new AccountNameSelector(domain, links, entries).namesOf(user);
     }
 
     /** Returns the verdict for a password that the directory has accepted, limited to the time for which that answer holds. */
@@ -213,6 +229,7 @@ final class LdapDomain {
                     plan.successors.size(),
                     remaining,
                     plan.shadowed,
+                    plan.warnings,
                     problems);
         }
     }

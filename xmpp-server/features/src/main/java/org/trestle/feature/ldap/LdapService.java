@@ -38,6 +38,7 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.cluster.time.Timers;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.text.TerminalEscaper;
 
 /**
  * Runs the LDAP work of this node. Every node checks logins and watches whether it can reach each directory; the leader
@@ -196,6 +197,7 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
         private @Nullable LdapDomain directory;
         private volatile @Nullable String outage;
         private volatile List<String> problems = List.of();
+        private volatile List<String> warnings = List.of();
 
         DomainWorker(String domain) {
             this.domain = domain;
@@ -267,6 +269,10 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
             LdapDomain.SyncReport report = current().synchronize(approvals);
             recordRecovery();
             problems = report.problems();
+            report.warnings().stream()
+                    .filter(warning -> !warnings.contains(warning))
+                    .forEach(warning -> LOG.warn("LDAP directory of {}: {}", domain, TerminalEscaper.of(warning)));
+            warnings = report.warnings();
             return report;
         }
 

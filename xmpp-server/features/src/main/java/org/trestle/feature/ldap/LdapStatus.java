@@ -18,8 +18,14 @@ import org.trestle.runtime.shell.ConsoleException;
  *
  * @param users the number of users who may log in, or null if the directory could not be read
  * @param shadowed the names of directory users who have a local account instead
+ * @param warnings the entries that have no account or several
  */
-record LdapStatus(LdapSettings settings, @Nullable Integer users, List<String> shadowed, List<String> problems) {
+record LdapStatus(
+        LdapSettings settings,
+        @Nullable Integer users,
+        List<String> shadowed,
+        List<String> warnings,
+        List<String> problems) {
     static final OutputFields<LdapStatus> FIELDS = OutputFields.<LdapStatus>of()
             .with(
                     "Domain",
@@ -34,6 +40,11 @@ record LdapStatus(LdapSettings settings, @Nullable Integer users, List<String> s
                     "localAccounts",
                     OutputSchema.TEXT,
                     status -> status.shadowed().isEmpty() ? null : SyncPlan.abbreviate(status.shadowed()))
+            .optional(
+                    "Warnings",
+                    "warnings",
+                    OutputSchema.column(OutputSchema.TEXT),
+                    status -> status.warnings().isEmpty() ? null : status.warnings())
             .with("Problems", "problems", OutputSchema.column(OutputSchema.TEXT), LdapStatus::problems);
 
     /** Reads the directory and tries each of its servers. Changes nothing. */
@@ -43,9 +54,9 @@ record LdapStatus(LdapSettings settings, @Nullable Integer users, List<String> s
             SyncPlan plan = directory.preview();
             List<String> problems = new ArrayList<>(directory.client().failingServers());
             problems.addAll(plan.problems);
-            return new LdapStatus(settings, plan.active.size(), plan.shadowed, problems);
+            return new LdapStatus(settings, plan.active.size(), plan.shadowed, plan.warnings, problems);
         } catch (LdapFailure failure) {
-            return new LdapStatus(settings, null, List.of(), List.of(failure.description()));
+            return new LdapStatus(settings, null, List.of(), List.of(), List.of(failure.description()));
         }
     }
 

@@ -24,6 +24,7 @@ final class SyncPlan {
     private static final int SUSPICIOUS_COUNT = 5;
 
     private static final int MAX_NAMES_SHOWN = 5;
+    private static final int MAX_WARNINGS = 100;
 
     /**
      * A special value for the password marker in an account's link to its LDAP entry. It means that the entry's ID has
@@ -94,6 +95,12 @@ final class SyncPlan {
      */
     final List<String> shadowed = new ArrayList<>();
 
+    /**
+     * The entries that have no account or several, each with the reason. They raise no alarm, because a directory may
+     * contain people of other domains.
+     */
+    final List<String> warnings = new ArrayList<>();
+
     private final String domain;
     private final Set<Approval> approvals;
     private final List<ExternalAccountStore.AccountState> missing = new ArrayList<>();
@@ -125,16 +132,18 @@ final class SyncPlan {
             problems.add(
                     "the list of users exceeds the server's size limit, so new users appear only when they log in and shared rosters are not updated; raise that limit for the service account");
         }
-        linked.forEach(
-                (name, account) -> planLinked(name, account, listing.users().getOrDefault(name, List.of())));
-        listing.users().forEach((name, entries) -> {
+        Map<String, List<LdapUser>> users = new AccountNameSelector(domain, accounts, listing.users())
+                .accountNames(approvals.contains(Approval.KEEP_DATA));
+        linked.forEach((name, account) -> planLinked(name, account, users.getOrDefault(name, List.of())));
+        users.forEach((name, entries) -> {
             if (!linked.containsKey(name)) {
                 planUnlinked(name, entries, accounts.read(name + "@" + domain));
             }
         });
         decideMissing(linked, listing);
-        reportUnreadable(listing);
+        reportUnreadable(users);
         decideSuccessors(linked);
+        addWarnings(listing.rejected());
         if (!unusable.isEmpty()) {
             problems.add(
                     "these users cannot log in, because several entries have their name or the entry's ID is not readable: "
@@ -150,16 +159,34 @@ final class SyncPlan {
         return reliable;
     }
 
-    private void reportUnreadable(LdapUserListing listing) {
+    private void addWarnings(List<String> rejected) {
+        Map<String, List<String>> namesByDn = new TreeMap<>();
+        active.forEach(user ->
+                namesByDn.computeIfAbsent(user.dn(), dn -> new ArrayList<>(1)).add(user.name()));
+        List<String> all = new ArrayList<>();
+        rejected.forEach(entry -> all.add("no account for " + entry));
+        namesByDn.forEach((dn, names) -> {
+            if (names.size() > 1) {
+                all.add(dn + " has several accounts: " + abbreviate(names)
+                        + "; delete the unused ones with \"xmpp user del\"");
+            }
+        });
+        warnings.addAll(all.subList(0, Math.min(all.size(), MAX_WARNINGS)));
+        if (all.size() > MAX_WARNINGS) {
+            warnings.add((all.size() - MAX_WARNINGS)
+                    + " more entries have no account or several; --user-filter excludes entries that need none");
+        }
+    }
+
+    private void reportUnreadable(Map<String, List<LdapUser>> users) {
         Map<String, List<String>> namesByAttribute = new TreeMap<>();
-        listing.users()
-                .forEach((name, entries) -> entries.stream()
-                        .filter(LdapUser::permitted)
-                        .map(LdapUser::unreadable)
-                        .filter(Objects::nonNull)
-                        .forEach(attribute -> namesByAttribute
-                                .computeIfAbsent(attribute, first -> new ArrayList<>())
-                                .add(name)));
+        users.forEach((name, entries) -> entries.stream()
+                .filter(LdapUser::permitted)
+                .map(LdapUser::unreadable)
+                .filter(Objects::nonNull)
+                .forEach(attribute -> namesByAttribute
+                        .computeIfAbsent(attribute, first -> new ArrayList<>())
+                        .add(name)));
         namesByAttribute.forEach((attribute, names) -> problems.add("the service account cannot read " + attribute
                 + ", so it is unknown whether these users are disabled, and their clients must repeat the password every "
                 + LdapDomain.UNVERIFIED_LOGIN_LIFETIME.toMinutes() + " minutes: " + abbreviate(names)
