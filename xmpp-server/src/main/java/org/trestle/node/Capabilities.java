@@ -16,6 +16,7 @@ import org.trestle.feature.contact.ContactCapability;
 import org.trestle.feature.devices.DevicesCapability;
 import org.trestle.feature.edge.admin.EdgeCapability;
 import org.trestle.feature.federation.admin.FederationCapability;
+import org.trestle.feature.groups.GroupsCapability;
 import org.trestle.feature.jitsi.admin.JitsiCapability;
 import org.trestle.feature.ldap.LdapCapability;
 import org.trestle.feature.mam.ArchiveEnableDisableCommands;
@@ -107,6 +108,9 @@ public final class Capabilities {
             commands(
                     RosterImportCommands::definitions,
                     (node, core) -> new RosterImportCommands(node.cluster(), node.accounts())),
+            capability(
+                    GroupsCapability.DECLARATION,
+                    (node, core) -> GroupsCapability.install(node, core.sharedRosters, core.access.cleaner)),
             commands(AdminCommands::definitions, (node, core) -> new AdminCommands(node.cluster(), node.accounts())),
             commands(
                     OperatorCommands::definitions,
@@ -127,7 +131,9 @@ public final class Capabilities {
             commands(
                     ArchiveEnableDisableCommands::definitions,
                     (node, core) -> new ArchiveEnableDisableCommands(node.cluster(), node.settings())),
-            capability(LdapCapability.DECLARATION, (node, core) -> LdapCapability.install(node, core.access.cleaner)),
+            capability(
+                    LdapCapability.DECLARATION,
+                    (node, core) -> LdapCapability.install(node, core.sharedRosters, core.access.cleaner)),
 
             // Meetings.
             capability(JitsiCapability.DECLARATION, (node, core) -> JitsiCapability.install(node, core.services.turn)),

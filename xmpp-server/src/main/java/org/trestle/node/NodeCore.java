@@ -13,6 +13,7 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.feature.calls.admin.CallsCapability;
 import org.trestle.feature.calls.join.CallLocator;
 import org.trestle.feature.federation.admin.FederationCapability;
+import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.feature.pubsub.StoreBackedPubSubAdministration;
 import org.trestle.feature.pubsub.admin.PubSubCommands;
 import org.trestle.operations.backup.BackupCommands;
@@ -56,6 +57,7 @@ import org.trestle.store.postgres.PostgresSettings;
 final class NodeCore {
     final NodeRuntime runtime;
     final NodeAuthentication access;
+    final SharedRosterSync sharedRosters;
     final XmppAndTurnWiring services;
     final NodeMonitoring monitoring;
     final NodeContext context;
@@ -82,6 +84,7 @@ final class NodeCore {
         services = new XmppAndTurnWiring(options, runtime, access, hooks, started);
         monitoring = new NodeMonitoring(options, runtime, access, services, started);
         cluster = runtime.cluster;
+        sharedRosters = new SharedRosterSync(cluster);
         timers = runtime.timers;
         context = new NodeContext(
                 config,

@@ -210,7 +210,8 @@ final class DialoguesTest {
             }
             case "locked keys in the file area" -> copyKeys(data, "pkcs8.key", "traditional.key");
             case "a certificate and locked keys in the file area" -> copyKeys(data, "inspected.crt", "pkcs8.key");
-            case "every node supports waiting rooms" -> node.level = Cluster.LEVEL_VERIFIED_DATA;
+            case "every node supports waiting rooms", "every node has been upgraded" ->
+                node.level = Cluster.LEVEL_VERIFIED_DATA;
             case "a picture logo.webp" ->
                 Files.write(
                         data.resolve("logo.webp"),

@@ -58,6 +58,9 @@ import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
 import org.trestle.feature.calls.admin.MeetingSpaceCommands;
 import org.trestle.feature.edge.EdgeStore;
 import org.trestle.feature.federation.admin.FederationSubsystem;
+import org.trestle.feature.groups.GroupCommands;
+import org.trestle.feature.groups.GroupSyncTask;
+import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.feature.jitsi.JitsiInstallation;
 import org.trestle.feature.jitsi.admin.JitsiCommands;
 import org.trestle.feature.ldap.LdapCommands;
@@ -428,6 +431,13 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.add(new ClusterCommands(cluster(), this, pkiFiles, this));
         fakes.addCommands(
                 UserCommands.definitions(), new UserCommands(cluster(), accounts, settings(), store::storedDataOf));
+        GroupSyncTask groupSync = new GroupSyncTask(
+                cluster(),
+                new SharedRosterSync(cluster()),
+                new FrozenTimers(),
+                Runnable::run,
+                new SimpleMeterRegistry());
+        fakes.addCommands(GroupCommands.definitions(), new GroupCommands(cluster(), settings(), groupSync));
         fakes.addCommands(
                 OperatorCommands.definitions(), new OperatorCommands(cluster(), operators, accounts, settings()));
         fakes.addCommands(RoomAdminCommands.definitions(), new RoomAdminCommands(cluster(), store::storedDataOf));
@@ -532,6 +542,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 cluster(),
                 accounts,
                 (account, vcard) -> CompletableFuture.completedFuture(null),
+                new SharedRosterSync(cluster()),
                 new FrozenTimers(),
                 new io.micrometer.core.instrument.simple.SimpleMeterRegistry());
     }

@@ -31,12 +31,10 @@ import org.trestle.auth.sasl.AccountSaslMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.time.Timers;
+import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.feature.ldap.LdapCommands;
 import org.trestle.feature.ldap.LdapService;
 import org.trestle.feature.ldap.TestLdapServer;
-import org.trestle.runtime.console.CommandDispatcher;
-import org.trestle.runtime.shell.CommandLineInvocation;
-import org.trestle.runtime.shell.Terminal;
 
 /** A complete server whose domain can be connected to an LDAP server in this process, and the console for it. */
 abstract class LdapFixture extends RealServers {
@@ -71,6 +69,7 @@ abstract class LdapFixture extends RealServers {
                 node,
                 accounts,
                 (account, vcard) -> CompletableFuture.completedFuture(vcards.add(account.local() + " " + vcard)),
+                new SharedRosterSync(node),
                 serviceTimers(),
                 node.registry);
         return new AccountSaslMechanisms(
@@ -146,34 +145,9 @@ abstract class LdapFixture extends RealServers {
 
     /** Runs a command of {@code xmpp ldap}, answers its prompt with the secret, and returns its output. */
     String command(String secret, String line) throws IOException {
-        StringBuilder output = new StringBuilder();
-        new CommandDispatcher(capability().commands())
-                .run(
-                        new CommandLineInvocation(
-                                "xmpp", List.of(("ldap " + line).strip().split(" +"))),
-                        new Terminal() {
-                            @Override
-                            public void out(String text) {
-                                output.append(text);
-                            }
-
-                            @Override
-                            public void err(String text) {
-                                output.append(text);
-                            }
-
-                            @Override
-                            public byte[] file(String name) {
-                                return secret.getBytes(StandardCharsets.UTF_8);
-                            }
-
-                            @Override
-                            public String secret(String prompt) {
-                                return secret;
-                            }
-                        });
-        assertFalse(output.toString().contains(TestLdapServer.SERVICE_PASSWORD), output::toString);
-        return output.toString();
+        String output = TestConsole.run(capability().commands(), "ldap " + line, secret);
+        assertFalse(output.contains(TestLdapServer.SERVICE_PASSWORD), output);
+        return output;
     }
 
     Wire connect() throws IOException {

@@ -2,6 +2,7 @@ package org.trestle.feature.calls;
 
 import java.security.SecureRandom;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
@@ -125,9 +126,12 @@ final class OwnSpacesHandler {
 
     private Element listOf(String user) {
         GuestPolicy rules = policy.get();
-        Element.Builder list =
-                Element.of("spaces", CallProtocol.NAMESPACE).attribute("quota", String.valueOf(spaces.quota()));
-        for (MeetingSpace space : spaces.list(user)) {
+        List<MeetingSpace> all = spaces.list(user);
+        // The spaces of the user's groups do not use up the user's quota.
+        long quota = spaces.quota()
+                + all.stream().filter(space -> !space.isOwnedBy(user)).count();
+        Element.Builder list = Element.of("spaces", CallProtocol.NAMESPACE).attribute("quota", String.valueOf(quota));
+        for (MeetingSpace space : all) {
             LiveCall call = calls.inSpace(space.id());
             list.child(Element.of("space", CallProtocol.NAMESPACE)
                     .attribute("id", space.id())

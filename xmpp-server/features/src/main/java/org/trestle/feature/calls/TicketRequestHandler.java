@@ -68,7 +68,7 @@ final class TicketRequestHandler implements IqHandler {
                 new JoinCredentials(value(request, "call"), value(request, "passcode"), value(request, "secret"));
         MeetingSpace space = admission.find(credentials);
         // Other people's guesses at the passcode must not keep the owner out.
-        String target = space != null && space.isOwnedBy(account) ? null : credentials.passcodeTarget();
+        String target = space != null && admission.isOwner(space, account) ? null : credentials.passcodeTarget();
         if (!guesses.tryAcquire(account)) {
             request.refuse(RATE_LIMITED);
             return;

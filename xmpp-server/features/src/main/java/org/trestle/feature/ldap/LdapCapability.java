@@ -9,6 +9,7 @@ import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
 import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.feature.pubsub.AccountPepDataAccess;
 
 /** Registers accounts from LDAP directories with the node. */
@@ -32,11 +33,11 @@ public final class LdapCapability {
     private LdapCapability() {}
 
     /** @param executor runs the updates of vCards */
-    public static void install(NodeContext node, Executor executor) {
+    public static void install(NodeContext node, SharedRosterSync rosters, Executor executor) {
         Cluster cluster = node.cluster();
         AccountPepDataAccess profiles = new AccountPepDataAccess(cluster, node.store(), node.timers(), executor);
         LdapService ldap =
-                new LdapService(cluster, node.accounts(), profiles::mergeVCard, node.timers(), node.metrics());
+                new LdapService(cluster, node.accounts(), profiles::mergeVCard, rosters, node.timers(), node.metrics());
 
         NodeHooks hooks = node.hooks();
         hooks.add(new LdapCommands(cluster, ldap, node.settings()::domainNames));

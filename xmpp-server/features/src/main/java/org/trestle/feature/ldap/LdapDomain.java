@@ -26,6 +26,8 @@ import org.trestle.auth.ldap.LdapUser;
 import org.trestle.auth.scram.PasswordVerdict;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
+import org.trestle.feature.groups.DirectoryGroups;
+import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** Checks the logins of one domain against its directory, and synchronizes the domain's accounts. Thread-safe; blocks. */
@@ -70,7 +72,13 @@ final class LdapDomain {
     private final ProfileSync profiles;
     private final Object syncLock = new Object();
 
-    LdapDomain(LdapSettings settings, Cluster cluster, Accounts accounts, AccountVCardUpdater vcards, Timers timers)
+    LdapDomain(
+            LdapSettings settings,
+            Cluster cluster,
+            Accounts accounts,
+            AccountVCardUpdater vcards,
+            SharedRosterSync rosters,
+            Timers timers)
             throws LdapFailure {
         this.client = new LdapClient(settings, timers::now);
         this.cluster = cluster;
@@ -80,7 +88,7 @@ final class LdapDomain {
         this.revocations = accounts.revocations();
         this.writer = new LdapAccountWriter(cluster, accounts, domain);
         this.groupReader = new RosterGroupReader(timers);
-        this.rosters = new SharedRosterSync(cluster.tables(), domain);
+        this.rosters = rosters;
         this.profiles = new ProfileSync(cluster.tables(), vcards, domain);
     }
 
@@ -254,7 +262,10 @@ final class LdapDomain {
                 problems.add(
                         "--roster-groups matches no group with members, so the shared rosters are left as they are; correct the filter, or set it to none to remove them");
             } else if (groups != null) {
-                remaining += rosters.run(linked.keySet(), displayNames, groups, stepTimeLimit(start), problems);
+                remaining += rosters.run(
+                        new DirectoryGroups(domain, linked.keySet(), displayNames, groups),
+                        stepTimeLimit(start),
+                        problems);
             }
         }
         if (client.settings().copiesVCards()) {

@@ -37,6 +37,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.cluster.time.Timers;
+import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.text.TerminalEscaper;
 
@@ -68,6 +69,7 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
     private final Cluster cluster;
     private final Accounts accounts;
     private final AccountVCardUpdater vcards;
+    private final SharedRosterSync rosters;
     private final Timers timers;
     private final LdapSettingsStore store;
     private final ExternalAccountStore links;
@@ -76,10 +78,16 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
     private volatile boolean closed;
 
     public LdapService(
-            Cluster cluster, Accounts accounts, AccountVCardUpdater vcards, Timers timers, MeterRegistry registry) {
+            Cluster cluster,
+            Accounts accounts,
+            AccountVCardUpdater vcards,
+            SharedRosterSync rosters,
+            Timers timers,
+            MeterRegistry registry) {
         this.cluster = cluster;
         this.accounts = accounts;
         this.vcards = vcards;
+        this.rosters = rosters;
         this.timers = timers;
         this.store = new LdapSettingsStore(cluster.tables());
         this.links = new ExternalAccountStore(cluster.tables());
@@ -112,7 +120,7 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
      * stored.
      */
     LdapDomain trial(LdapSettings settings) throws LdapFailure {
-        return new LdapDomain(settings, cluster, accounts, vcards, timers);
+        return new LdapDomain(settings, cluster, accounts, vcards, rosters, timers);
     }
 
     /** Synchronizes a domain on the calling thread, and updates its alarms. */

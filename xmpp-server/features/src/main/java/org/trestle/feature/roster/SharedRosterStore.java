@@ -48,6 +48,10 @@ public final class SharedRosterStore {
         return row == null ? Change.ABSENT : row.version();
     }
 
+    public boolean hasSharedContacts(BareJid account) {
+        return tables.get(TABLE, account.toString()) != null;
+    }
+
     /**
      * Builds the table change that makes {@code wanted} the account's complete set of shared contacts. The change
      * applies only if the roster has not been modified in the meantime, and is empty if the roster is already up to

@@ -1,12 +1,14 @@
 package org.trestle.feature.calls;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.feature.calls.SpaceFixture.await;
 
+import java.security.SecureRandom;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +29,11 @@ import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.space.GuestPolicy;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
+import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
+import org.trestle.feature.calls.space.OwnSpaceStore;
+import org.trestle.feature.groups.Group;
+import org.trestle.feature.groups.GroupStore;
 import org.trestle.protocol.call.AdmissionTicket;
 
 final class CallAdmissionTest {
@@ -88,6 +94,31 @@ final class CallAdmissionTest {
                 .map(account -> new LiveCall.Member(account, "Guest", false))
                 .toList();
         await(cluster.calls.update(call(), call -> call.withMembers(members, cluster.now)));
+    }
+
+    @Test
+    void theMembersOfTheOwningGroupAreOwnersUntilTheyLeaveIt() {
+        String bob = "bob@example.com";
+        await(cluster.tables().commit(Change.of().put("users", bob, new byte[0]).build()));
+        GroupStore groups = new GroupStore(cluster);
+        Group team = await(groups.add("Team", "", false));
+        space = await(cluster.spaces.change(
+                space.id(), Map.of(MeetingSpaceField.OWNER_GROUP, team.id()), MeetingSpaceStore.Generate.NOTHING));
+        assertFalse(accepts("", "", bob));
+
+        await(groups.addMembers(team, List.of(bob)));
+        assertTrue(accepts("", "", bob));
+        Admitted admitted = admitted(admit(bob));
+        assertTrue(Objects.requireNonNull(AdmissionTicket.verify(admitted.ticket(), this::secretOf))
+                .owner());
+        try (OwnSpaceStore own = new OwnSpaceStore(cluster.tables(), new SecureRandom())) {
+            assertEquals(List.of(space), own.list(bob));
+
+            await(groups.removeMembers(team, List.of(bob)));
+            assertEquals(List.of(), own.list(bob));
+        }
+        assertFalse(accepts("", "", bob));
+        assertEquals(Reason.CREDENTIALS, denied(cluster.admission.renew(receipt(admitted), bob)));
     }
 
     @Test

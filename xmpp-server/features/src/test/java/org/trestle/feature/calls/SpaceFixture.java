@@ -28,10 +28,12 @@ import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.feature.groups.GroupsCapability;
 
 /** The stores for spaces on a cluster that has only tables and a directory, both in memory. */
 public final class SpaceFixture implements Cluster {
-    private final Tables tables = new LocalTables(Capability.catalogOf(List.of(CallsCapability.DECLARATION)));
+    private final Tables tables =
+            new LocalTables(Capability.catalogOf(List.of(CallsCapability.DECLARATION, GroupsCapability.DECLARATION)));
     private final ClusterSessionDirectory directory = new LocalDirectory();
     private final SecureRandom random = new SecureRandom();
 
@@ -56,6 +58,11 @@ public final class SpaceFixture implements Cluster {
         await(callBridges.add(name));
         await(directory.attach(domain, domain));
         await(calls.hosts().register(new AvailableCallBridge(domain, "instance", self().value(), "mesh", 6)));
+    }
+
+    @Override
+    public int level() {
+        return LEVEL_VERIFIED_DATA;
     }
 
     @Override

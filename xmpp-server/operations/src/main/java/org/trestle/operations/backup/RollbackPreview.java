@@ -44,6 +44,8 @@ final class RollbackPreview {
         kinds.put("domains", "domains");
         kinds.put("of-account.rosters", "rosters");
         kinds.put(RoomBackup.ROOMS, "persistent rooms");
+        kinds.put("group-names", "groups");
+        kinds.put("of-account.groups", "group memberships");
         kinds.put("spaces", "spaces");
         kinds.put("turn-users", "TURN users");
         kinds.put("turn-keys", "TURN keys");

@@ -14,6 +14,8 @@ import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
+import org.trestle.feature.groups.Group;
+import org.trestle.feature.groups.GroupStore;
 import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
@@ -31,7 +33,7 @@ import org.trestle.runtime.shell.ConsoleException;
 /** The {@code space} commands, which manage spaces and the guest policy. */
 public final class MeetingSpaceCommands implements Subsystem {
     private static final String FIELD_OPTIONS =
-            "[--call-id ID] [--passcode PASSWORD] [--owner JID] [--uri URI] [--secondary-uri URI] [--guests SWITCH] [--waiting-room SWITCH]";
+            "[--call-id ID] [--passcode PASSWORD] [--owner JID] [--owner-group GROUP] [--uri URI] [--secondary-uri URI] [--guests SWITCH] [--waiting-room SWITCH]";
     private static final String NEW_LINK = "--new-link";
     private static final int MAX_DERIVED_URI_CHARS = 64;
     private static final Map<String, MeetingSpaceField> TEXT_OPTIONS = Map.of(
@@ -46,7 +48,8 @@ public final class MeetingSpaceCommands implements Subsystem {
     private record SpaceView(
             MeetingSpace space,
             @Nullable String link,
-            @Nullable LiveCall call) {
+            @Nullable LiveCall call,
+            @Nullable String ownerGroup) {
         @Nullable
         String get(MeetingSpaceField field) {
             return space.get(field);
@@ -79,6 +82,7 @@ public final class MeetingSpaceCommands implements Subsystem {
                     view -> view.get(MeetingSpaceField.PASSCODE) != null)
             .optional("Passcode", "passcode", OutputSchema.TEXT, view -> view.secret(MeetingSpaceField.PASSCODE))
             .with("Owner", "owner", OutputSchema.TEXT, view -> view.get(MeetingSpaceField.OWNER_JID))
+            .optional("Owning group", "ownerGroup", OutputSchema.TEXT, SpaceView::ownerGroup)
             .with(
                     "Admits guests",
                     "guests",
@@ -191,7 +195,9 @@ public final class MeetingSpaceCommands implements Subsystem {
         if (!request.batch() && services.calls().hosts().available().isEmpty()) {
             request.progress("no call bridge is connected, so nobody can join yet; see \"trestle bridge status\"");
         }
-        if (!request.batch() && space.get(MeetingSpaceField.OWNER_JID) == null) {
+        if (!request.batch()
+                && space.get(MeetingSpaceField.OWNER_JID) == null
+                && space.get(MeetingSpaceField.OWNER_GROUP) == null) {
             request.progress(
                     "the space has no owner, so nobody can moderate its calls; name one with \"trestle space set "
                             + space.joinId() + " --owner JID\"");
@@ -322,6 +328,14 @@ public final class MeetingSpaceCommands implements Subsystem {
                 values.put(field, orEmpty(value));
             }
         });
+        String group = request.option("--owner-group");
+        if (group != null) {
+            values.put(
+                    MeetingSpaceField.OWNER_GROUP,
+                    orEmpty(group).isEmpty()
+                            ? ""
+                            : new GroupStore(services.cluster()).require(group).id());
+        }
         if (request.has("--guests")) {
             values.put(MeetingSpaceField.NON_MEMBER_ACCESS, String.valueOf(isOn(request, "--guests")));
         }
@@ -348,9 +362,12 @@ public final class MeetingSpaceCommands implements Subsystem {
     }
 
     private SpaceView view(MeetingSpace space, boolean secrets) {
+        String groupId = space.get(MeetingSpaceField.OWNER_GROUP);
+        Group group = groupId == null ? null : new GroupStore(services.cluster()).byId(groupId);
         return new SpaceView(
                 space,
                 secrets ? services.links().link(space) : null,
-                services.calls().inSpace(space.id()));
+                services.calls().inSpace(space.id()),
+                group == null ? null : group.qualifiedName());
     }
 }

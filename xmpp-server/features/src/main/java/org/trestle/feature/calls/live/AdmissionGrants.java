@@ -25,6 +25,18 @@ public record AdmissionGrants(MeetingSpace space, GuestPolicy policy) {
         return owner == null ? null : fingerprint("owner", owner);
     }
 
+    /** Returns the grant that all members of the owning group share. */
+    public @Nullable String ownerGroup() {
+        String group = space.get(MeetingSpaceField.OWNER_GROUP);
+        return group == null ? null : fingerprint("group", group);
+    }
+
+    /** Returns the grant of an account that is the owner or a member of the owning group. */
+    @Nullable
+    String ofOwner(String account) {
+        return space.isOwnedBy(account) ? owner() : ownerGroup();
+    }
+
     public @Nullable String link() {
         return space.admitsNonMembers() && policy.allowWeblinkAccess()
                 ? fingerprint("link", String.valueOf(space.get(MeetingSpaceField.SECRET)))
@@ -42,7 +54,7 @@ public record AdmissionGrants(MeetingSpace space, GuestPolicy policy) {
     }
 
     public List<String> all() {
-        return Stream.of(owner(), link(), userByCallId(), guestByCallId())
+        return Stream.of(owner(), ownerGroup(), link(), userByCallId(), guestByCallId())
                 .filter(Objects::nonNull)
                 .toList();
     }

@@ -85,6 +85,11 @@ public final class CallAdmission {
         return !spaces.isEmpty();
     }
 
+    /** Returns whether the account owns the space, or belongs to the group that owns it. */
+    public boolean isOwner(MeetingSpace space, String account) {
+        return spaces.isOwner(space, account);
+    }
+
     /** Returns the space that a call ID or a join link names, or null. */
     public @Nullable MeetingSpace find(JoinCredentials credentials) {
         MeetingSpace space = spaces.findByCallId(credentials.id());
@@ -98,7 +103,7 @@ public final class CallAdmission {
      * @param user the bare JID of a user who has signed in, or null for a guest
      */
     public @Nullable String objection(MeetingSpace space, JoinCredentials credentials, @Nullable String user) {
-        if (user != null && space.isOwnedBy(user)) {
+        if (user != null && isOwner(space, user)) {
             return null;
         }
         if (!space.admitsNonMembers()) {
@@ -130,8 +135,8 @@ public final class CallAdmission {
     public String grant(MeetingSpace space, JoinCredentials credentials, @Nullable String user) {
         AdmissionGrants grants = new AdmissionGrants(space, policy.get());
         String grant;
-        if (user != null && space.isOwnedBy(user)) {
-            grant = grants.owner();
+        if (user != null && isOwner(space, user)) {
+            grant = grants.ofOwner(user);
         } else if (!credentials.secret().isEmpty()) {
             grant = grants.link();
         } else {
@@ -204,8 +209,11 @@ public final class CallAdmission {
     /** Returns the grant of the ticket that replaces {@code old}, or null if the admission has been revoked. */
     private @Nullable String renewedGrant(MeetingSpace space, AdmissionTicket old) {
         AdmissionGrants grants = new AdmissionGrants(space, policy.get());
-        if (space.isOwnedBy(old.account())) {
-            return grants.owner();
+        if (isOwner(space, old.account())) {
+            return grants.ofOwner(old.account());
+        }
+        if (old.grant().equals(grants.ownerGroup())) {
+            return null; // The account has left the group.
         }
         boolean valid =
                 old.grant().isEmpty() ? space.admitsNonMembers() : grants.all().contains(old.grant());
@@ -223,7 +231,7 @@ public final class CallAdmission {
             return new Denied(Reason.UNAVAILABLE, "the call bridge " + call.bridge() + " has just disconnected");
         }
         String account = applicant.account();
-        boolean owner = space.isOwnedBy(account);
+        boolean owner = isOwner(space, account);
         if (!owner && call.removed().contains(account)) {
             return new Denied(Reason.REMOVED, "a moderator has removed " + account + " from the call");
         }

@@ -24,6 +24,8 @@ public enum MeetingSpaceField {
     /** Whether users other than the owner may join. If the value is {@code false}, only the owner may. */
     NON_MEMBER_ACCESS("nonMemberAccess", "guest access"),
     OWNER_JID("ownerJid", "owner"),
+    /** The ID of a group whose members have the rights of the owner. */
+    OWNER_GROUP("ownerGroup", "owning group"),
     /** Whether newcomers wait until a moderator admits them. */
     WAITING_ROOM("waitingRoom", "waiting room"),
     /** Whether the owner has created the space, which is then deleted with the owner's account. */
@@ -54,7 +56,7 @@ public enum MeetingSpaceField {
 
     /** Returns whether {@code /api/v1/coSpaces} has this field. */
     public boolean isInApiV1() {
-        return this != WAITING_ROOM && this != PERSONAL;
+        return this != WAITING_ROOM && this != PERSONAL && this != OWNER_GROUP;
     }
 
     String label() {
@@ -129,7 +131,7 @@ public enum MeetingSpaceField {
                 yield require(String.valueOf(owner), owner instanceof BareJid, "a JID such as alice@example.com");
             }
             case PASSCODE -> requireText(value, MAX_PASSCODE_CHARS);
-            case NAME, CDR_TAG, DEFAULT_LAYOUT -> requireText(value, MAX_TEXT_CHARS);
+            case NAME, OWNER_GROUP, CDR_TAG, DEFAULT_LAYOUT -> requireText(value, MAX_TEXT_CHARS);
         };
     }
 

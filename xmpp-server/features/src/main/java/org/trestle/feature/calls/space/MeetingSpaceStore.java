@@ -25,6 +25,7 @@ import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.cluster.task.OptimisticUpdate.Plan;
+import org.trestle.feature.groups.GroupStore;
 
 /**
  * Stores the spaces (permanent call addresses) of the cluster. Each call ID and URI has an index row that is written
@@ -95,6 +96,13 @@ public final class MeetingSpaceStore {
     /** Runs the listener on the apply thread after each change. It must not block. */
     public ListenerRegistration onChanged(Runnable listener) {
         return tables.watch(TABLE, (before, after) -> listener.run());
+    }
+
+    /** Returns whether the account owns the space, or belongs to the group that owns it. */
+    public boolean isOwner(MeetingSpace space, String account) {
+        String group = space.get(MeetingSpaceField.OWNER_GROUP);
+        return space.isOwnedBy(account)
+                || (group != null && GroupStore.idsOf(tables, account).contains(group));
     }
 
     public boolean isEmpty() {
@@ -221,6 +229,7 @@ public final class MeetingSpaceStore {
                     "the owner " + owner + " has no account; add it with \"xmpp user add " + owner + "\"");
         }
         if (owner == null
+                && !values.containsKey(MeetingSpaceField.OWNER_GROUP)
                 && changes.containsKey(MeetingSpaceField.WAITING_ROOM)
                 && "true".equals(values.get(MeetingSpaceField.WAITING_ROOM))) {
             throw new MeetingSpaceException(
@@ -228,7 +237,8 @@ public final class MeetingSpaceStore {
                     MeetingSpaceField.WAITING_ROOM.apiName(),
                     "a waiting room needs an owner, who admits the guests; add --owner JID; nothing was changed");
         }
-        if (!Objects.equals(owner, before.get(MeetingSpaceField.OWNER_JID)) && version != Change.ABSENT) {
+        if (values.containsKey(MeetingSpaceField.OWNER_GROUP)
+                || (!Objects.equals(owner, before.get(MeetingSpaceField.OWNER_JID)) && version != Change.ABSENT)) {
             values.remove(MeetingSpaceField.PERSONAL);
         }
         if (generate.callIdIfMissing()) {

@@ -21,6 +21,7 @@ import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
+import org.trestle.feature.groups.GroupStore;
 
 /**
  * Lets users list, create, change and delete the spaces that they own. The returned stages fail as those of
@@ -43,7 +44,7 @@ public final class OwnSpaceStore implements AutoCloseable {
     private final GuestPolicyStore policy;
     private final ListenerRegistration subscription;
 
-    /** The IDs of the spaces of each owner. It is updated just after the table, and may name spaces that have changed since. */
+    /** The IDs of the spaces of each owner and owning group. It is updated just after the table, and may name spaces that have changed since. */
     private final Map<String, Set<String>> byOwner = new ConcurrentHashMap<>();
 
     public OwnSpaceStore(Tables tables, SecureRandom random) {
@@ -59,14 +60,22 @@ public final class OwnSpaceStore implements AutoCloseable {
 
     /** Reads the space again, so that the order of notifications does not matter. */
     private void index(@Nullable MeetingSpace space) {
-        String owner = space == null ? null : space.get(MeetingSpaceField.OWNER_JID);
-        if (space != null && owner != null) {
+        if (space != null) {
+            index(space, MeetingSpaceField.OWNER_JID);
+            index(space, MeetingSpaceField.OWNER_GROUP);
+        }
+    }
+
+    private void index(MeetingSpace space, MeetingSpaceField field) {
+        String owner = space.get(field);
+        if (owner != null) {
             byOwner.compute(owner, (key, known) -> {
                 Set<String> ids = known == null ? ConcurrentHashMap.newKeySet() : known;
-                if (find(owner, space.id()) == null) {
-                    ids.remove(space.id());
-                } else {
+                MeetingSpace current = spaces.find(space.id());
+                if (current != null && owner.equals(current.get(field))) {
                     ids.add(space.id());
+                } else {
+                    ids.remove(space.id());
                 }
                 return ids.isEmpty() ? null : ids;
             });
@@ -75,23 +84,25 @@ public final class OwnSpaceStore implements AutoCloseable {
 
     private @Nullable MeetingSpace find(String owner, String id) {
         MeetingSpace space = spaces.find(id);
-        return space != null && space.isOwnedBy(owner) ? space : null;
+        return space != null && spaces.isOwner(space, owner) ? space : null;
     }
 
     public int quota() {
         return policy.spacesPerUser();
     }
 
-    /** Returns a user's spaces by name; at most {@link GuestPolicyStore#MAX_SPACES_PER_USER} of them. */
+    /** Returns the spaces of a user and of the user's groups by name; at most {@link GuestPolicyStore#MAX_SPACES_PER_USER} of them. */
     public List<MeetingSpace> list(String owner) {
         Set<String> ids = new HashSet<>(byOwner.getOrDefault(owner, Set.of()));
         Row newest = tables.get(NEWEST, owner);
+        GroupStore.idsOf(tables, owner).forEach(group -> ids.addAll(byOwner.getOrDefault(group, Set.of())));
         if (newest != null) {
             ids.add(FORMAT.read(newest.value(), in -> in.readUTF()));
         }
         return ids.stream()
                 .map(id -> find(owner, id))
                 .filter(Objects::nonNull)
+                .sorted(Comparator.comparing(space -> !space.isOwnedBy(owner)))
                 .limit(GuestPolicyStore.MAX_SPACES_PER_USER)
                 .sorted(Comparator.comparing(MeetingSpace::displayName, String.CASE_INSENSITIVE_ORDER))
                 .toList();
@@ -105,7 +116,7 @@ public final class OwnSpaceStore implements AutoCloseable {
         all.put(MeetingSpaceField.PERSONAL, "true");
         return spaces.add(all, new Generate(true, false), (space, change) -> {
             Row newest = tables.get(NEWEST, owner);
-            if (list(owner).size() >= quota()) {
+            if (list(owner).stream().filter(each -> each.isOwnedBy(owner)).count() >= quota()) {
                 throw new MeetingSpaceException(
                         ErrorCategory.FORBIDDEN, "you may have at most " + quota() + " spaces; delete one first");
             }
@@ -129,7 +140,13 @@ public final class OwnSpaceStore implements AutoCloseable {
     }
 
     public CompletionStage<MeetingSpace> delete(String owner, String id) {
-        return spaces.delete(id, (space, change) -> requireOwner(owner, space));
+        return spaces.delete(id, (space, change) -> {
+            requireOwner(owner, space);
+            if (space.get(MeetingSpaceField.OWNER_GROUP) != null) {
+                throw new MeetingSpaceException(
+                        ErrorCategory.FORBIDDEN, "this space belongs to a group; ask the operator to delete it");
+            }
+        });
     }
 
     /** Completes when every reachable node knows the changes so far, so that a new link works on all of them. */
@@ -146,8 +163,8 @@ public final class OwnSpaceStore implements AutoCloseable {
     }
 
     /** Gives the same answer for another user's space as for one that does not exist. */
-    private static void requireOwner(String owner, MeetingSpace space) {
-        if (!space.isOwnedBy(owner)) {
+    private void requireOwner(String owner, MeetingSpace space) {
+        if (!spaces.isOwner(space, owner)) {
             throw MeetingSpaceStore.missing();
         }
     }

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
@@ -46,13 +47,13 @@ public final class RoomUpdate {
     private final Tables tables;
     private final Executor executor;
     private final String address;
-    private final UnaryOperator<Room> edit;
+    private final BiFunction<Room, Change.Builder, Room> edit;
     private final Set<String> updatedSessions = new HashSet<>();
 
     /** The state that the room had before the edit. This field is null until the edit has been committed. */
     private @Nullable Room original;
 
-    private RoomUpdate(Tables tables, Executor executor, String address, UnaryOperator<Room> edit) {
+    private RoomUpdate(Tables tables, Executor executor, String address, BiFunction<Room, Change.Builder, Room> edit) {
         this.tables = tables;
         this.executor = executor;
         this.address = address;
@@ -65,6 +66,12 @@ public final class RoomUpdate {
      */
     public static CompletionStage<Void> apply(
             Tables tables, Executor executor, String address, UnaryOperator<Room> edit) {
+        return applyWithRows(tables, executor, address, (room, change) -> edit.apply(room));
+    }
+
+    /** Like {@link #apply}, for an edit that adds writes of its own, which are committed together with the room. */
+    public static CompletionStage<Void> applyWithRows(
+            Tables tables, Executor executor, String address, BiFunction<Room, Change.Builder, Room> edit) {
         return new RoomUpdate(tables, executor, address, edit).step();
     }
 
@@ -113,12 +120,13 @@ public final class RoomUpdate {
         }
         Room current = Room.decode(row);
         Room before = original == null ? current : original;
-        Room after = original == null ? edit.apply(current) : current;
-        List<Row> occupants = tables.rows(RoomStore.OCCUPANTS, address + "/");
         Change.Builder change = Change.of();
+        Room after = original == null ? edit.apply(current, change) : current;
+        List<Row> occupants = tables.rows(RoomStore.OCCUPANTS, address + "/");
         List<RoomEvent> events = new ArrayList<>();
         byte[] encoded = after.encode();
-        boolean edited = !Arrays.equals(encoded, current.encode());
+        boolean edited = !Arrays.equals(encoded, current.encode())
+                || !change.build().ops().isEmpty();
         if (occupants.isEmpty()
                 && current.config().persistent()
                 && !after.config().persistent()) {

@@ -1,0 +1,309 @@
+package org.trestle.feature.groups;
+
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.text.Normalizer;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.AccountException;
+import org.trestle.auth.accounts.ExternalAccountStore;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.cluster.task.OptimisticUpdate.Plan;
+import org.trestle.protocol.xml.XmlWriter;
+import org.trestle.runtime.shell.ConsoleException;
+
+/**
+ * Stores groups and their members. The returned stages fail with {@link AccountException} or with the failure of the
+ * commit. {@link GroupSyncTask} updates rosters and rooms afterwards. Stateless and thread-safe.
+ */
+public final class GroupStore {
+    public static final int MAX_GROUPS = 10_000;
+
+    /** Maps the ID of a group to the group. */
+    static final String TABLE = "groups";
+
+    /** Maps a qualified name in lower case to the ID, so that two nodes cannot give one name to two groups. */
+    static final String NAMES = "group-names";
+
+    private static final String USERS = "users";
+    private static final int MAX_NAME_CHARS = 100;
+    private static final int MAX_DESCRIPTION_CHARS = 500;
+    private static final int MAX_MEMBERS_PER_CHANGE = 100;
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private final Cluster cluster;
+    private final Tables tables;
+
+    public GroupStore(Cluster cluster) {
+        this.cluster = cluster;
+        this.tables = cluster.tables();
+    }
+
+    /** Returns all groups, ordered by name. */
+    public List<Group> list() {
+        return tables.rows(TABLE).stream()
+                .map(Group::decode)
+                .sorted(Comparator.comparing(Group::qualifiedName, String.CASE_INSENSITIVE_ORDER))
+                .toList();
+    }
+
+    public @Nullable Group byId(String id) {
+        Row row = tables.get(TABLE, id);
+        return row == null ? null : Group.decode(row);
+    }
+
+    /** Returns the group with this name, ignoring case. The domain of an LDAP group is needed only if the name is ambiguous. */
+    public @Nullable Group find(String name) {
+        Row row = tables.get(NAMES, nameKey(name));
+        if (row == null) {
+            List<Row> inDirectories = tables.rows(NAMES, nameKey(name) + "@");
+            row = inDirectories.size() == 1 ? inDirectories.get(0) : null;
+        }
+        return row == null ? null : byId(new String(row.value(), StandardCharsets.UTF_8));
+    }
+
+    /** Like {@link #find}, for a name that an operator has typed. */
+    public Group require(String name) throws ConsoleException {
+        Group group = find(name);
+        if (group == null) {
+            throw new ConsoleException(ErrorCategory.MISSING, missing(name));
+        }
+        return group;
+    }
+
+    /** Returns the bare JIDs of the members in order. It reads all memberships, so it must not run on an event loop. */
+    public List<String> members(Group group) {
+        return new GroupSnapshot(tables).members(group.id());
+    }
+
+    /** Returns the IDs of the groups of an account. */
+    public static Set<String> idsOf(Tables tables, String account) {
+        Set<String> ids = new TreeSet<>(
+                Membership.decode(tables.get(Membership.TABLE, account)).groups());
+        ids.removeIf(id -> tables.get(TABLE, id) == null);
+        return ids;
+    }
+
+    /** Adds the memberships of a new account to the change that creates the account. */
+    public static void addFirstMemberships(Change.Builder creation, String account, Collection<String> ids) {
+        if (!ids.isEmpty()) {
+            creation.put(Membership.TABLE, account, new Membership("", Set.copyOf(ids)).encode());
+        }
+    }
+
+    public CompletionStage<Group> add(String name, String description, boolean sharedRoster) {
+        return update(() -> {
+            if (cluster.level() < Cluster.LEVEL_VERIFIED_DATA) {
+                throw new AccountException(
+                        ErrorCategory.CONFLICT,
+                        "groups need this release on every node; finish the upgrade first (\"xmpp cluster status\")");
+            }
+            if (tables.size(TABLE) >= MAX_GROUPS) {
+                throw new AccountException(
+                        ErrorCategory.CONFLICT,
+                        "there are " + MAX_GROUPS + " groups, which is the limit; delete one first");
+            }
+            Group group = new Group(newId(), checkedName(name), checkedDescription(description), sharedRoster, null);
+            requireFree(group.name());
+            return new Plan<>(creation(Change.of(), group).build(), group);
+        });
+    }
+
+    /** Changes the properties that are not null. */
+    public CompletionStage<Group> change(
+            Group group, @Nullable String name, @Nullable String description, @Nullable Boolean sharedRoster) {
+        int size = members(group).size();
+        return update(() -> {
+            Row row = editable(group);
+            Group before = Group.decode(row);
+            Group after = new Group(
+                    before.id(),
+                    name == null ? before.name() : checkedName(name),
+                    description == null ? before.description() : checkedDescription(description),
+                    sharedRoster == null ? before.sharedRoster() : sharedRoster,
+                    name == null ? before.directory() : null);
+            if (after.maxMembers() < before.maxMembers()) {
+                requireSize(after, size);
+            }
+            Change.Builder change = Change.of().put(TABLE, after.id(), after.encode(), row.version());
+            if (!nameKey(after.qualifiedName()).equals(nameKey(before.qualifiedName()))) {
+                requireFree(after.name());
+                putName(change.delete(NAMES, nameKey(before.qualifiedName())), after);
+            }
+            return new Plan<>(change.build(), after);
+        });
+    }
+
+    public CompletionStage<Group> delete(Group group) {
+        return update(() -> {
+            Row row = editable(group);
+            return new Plan<>(deletion(Change.of(), row).build(), group);
+        });
+    }
+
+    /** Adds accounts to a group. Nothing is changed if one of them does not exist or if the group would be too large. */
+    public CompletionStage<Void> addMembers(Group group, Collection<String> accounts) {
+        try {
+            for (String account : accounts) {
+                if (tables.get(USERS, account) == null) {
+                    throw new AccountException(
+                            ErrorCategory.MISSING,
+                            "there is no account " + account
+                                    + "; nothing was changed; \"xmpp user list\" shows the accounts");
+                }
+            }
+            Set<String> all = new HashSet<>(members(group));
+            all.addAll(accounts);
+            requireSize(group, all.size());
+        } catch (AccountException refused) {
+            return CompletableFuture.failedFuture(refused);
+        }
+        return setMembership(group, List.copyOf(new LinkedHashSet<>(accounts)), true);
+    }
+
+    public CompletionStage<Void> removeMembers(Group group, Collection<String> accounts) {
+        return setMembership(group, List.copyOf(new LinkedHashSet<>(accounts)), false);
+    }
+
+    /** Throws unless an operator may add one more member to the group. */
+    public void requireVacancy(Group group) throws AccountException {
+        editable(group);
+        requireSize(group, members(group).size() + 1);
+    }
+
+    private CompletionStage<Void> setMembership(Group group, List<String> accounts, boolean member) {
+        List<String> batch = accounts.subList(0, Math.min(accounts.size(), MAX_MEMBERS_PER_CHANGE));
+        return update(() -> {
+                    editable(group);
+                    Change.Builder change = Change.of();
+                    for (String account : batch) {
+                        Row row = tables.get(Membership.TABLE, account);
+                        Set<String> ids = idsOf(tables, account);
+                        if (member ? ids.add(group.id()) : ids.remove(group.id())) {
+                            putMembership(
+                                    change,
+                                    account,
+                                    row,
+                                    new Membership(Membership.decode(row).displayName(), ids));
+                        }
+                    }
+                    Change built = change.build();
+                    return new Plan<>(built.ops().isEmpty() ? null : built, group);
+                })
+                .thenCompose(done -> batch.size() == accounts.size()
+                        ? CompletableFuture.completedFuture(null)
+                        : setMembership(group, accounts.subList(batch.size(), accounts.size()), member));
+    }
+
+    static Change.Builder putMembership(Change.Builder change, String account, @Nullable Row before, Membership after) {
+        return change.put(Membership.TABLE, account, after.encode(), before == null ? Change.ABSENT : before.version());
+    }
+
+    static Change.Builder creation(Change.Builder change, Group group) {
+        return putName(change.put(TABLE, group.id(), group.encode(), Change.ABSENT), group);
+    }
+
+    static Change.Builder deletion(Change.Builder change, Row group) {
+        return change.delete(TABLE, group.key(), group.version())
+                .delete(NAMES, nameKey(Group.decode(group).qualifiedName()));
+    }
+
+    private static Change.Builder putName(Change.Builder change, Group group) {
+        return change.put(
+                NAMES, nameKey(group.qualifiedName()), group.id().getBytes(StandardCharsets.UTF_8), Change.ABSENT);
+    }
+
+    static String newId() {
+        return HexFormat.of().toHexDigits(RANDOM.nextLong());
+    }
+
+    static String nameKey(String name) {
+        return Normalizer.normalize(name.strip(), Normalizer.Form.NFC).toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns the group's current row. An LDAP group can be edited only after its directory has been removed. */
+    private Row editable(Group group) throws AccountException {
+        Row row = tables.get(TABLE, group.id());
+        if (row == null) {
+            throw new AccountException(ErrorCategory.MISSING, missing(group.qualifiedName()));
+        }
+        String directory = group.directory();
+        if (directory != null && new ExternalAccountStore(tables).hasSource(directory)) {
+            throw new AccountException(
+                    ErrorCategory.CONFLICT,
+                    "the LDAP directory of " + directory + " manages the group " + group.name() + "; change it there");
+        }
+        return row;
+    }
+
+    private void requireFree(String name) throws AccountException {
+        if (tables.get(NAMES, nameKey(name)) != null) {
+            throw new AccountException(
+                    ErrorCategory.CONFLICT, "the group " + name + " exists already; choose another name");
+        }
+    }
+
+    private static void requireSize(Group group, int members) throws AccountException {
+        if (members > group.maxMembers()) {
+            throw new AccountException(
+                    ErrorCategory.CONFLICT,
+                    "the group " + group.name() + " would have " + members + " members, but "
+                            + (group.sharedRoster()
+                                    ? "a shared roster has at most " + Group.MAX_ROSTER_MEMBERS
+                                            + "; split it, or use --roster off"
+                                    : "a group has at most " + Group.MAX_MEMBERS + "; split it"));
+        }
+    }
+
+    /** Returns the name in the form in which it is stored. */
+    public static String checkedName(String typed) throws AccountException {
+        String name = Normalizer.normalize(typed.strip(), Normalizer.Form.NFC);
+        if (name.isEmpty()
+                || !isText(name, MAX_NAME_CHARS)
+                || name.contains(",")
+                || name.contains("@")
+                || name.equalsIgnoreCase("none")) {
+            throw new AccountException("the name of a group has 1 to " + MAX_NAME_CHARS
+                    + " characters, has no comma, @ or control character, and is not \"none\"; nothing was changed");
+        }
+        return name;
+    }
+
+    private static String checkedDescription(String typed) throws AccountException {
+        if (!isText(typed, MAX_DESCRIPTION_CHARS)) {
+            throw new AccountException("the description of a group has at most " + MAX_DESCRIPTION_CHARS
+                    + " characters and no control character; nothing was changed");
+        }
+        return typed.strip();
+    }
+
+    private static boolean isText(String text, int maxChars) {
+        return text.length() <= maxChars && text.chars().noneMatch(Character::isISOControl) && XmlWriter.isLegal(text);
+    }
+
+    private static String missing(String name) {
+        return "there is no group " + name + "; \"xmpp group list\" shows the groups";
+    }
+
+    private CompletionStage<Group> update(OptimisticUpdate.Planner<Group> planner) {
+        return OptimisticUpdate.commit(
+                tables::commit,
+                planner,
+                () -> new AccountException(ErrorCategory.BUSY, "the group was changed concurrently; try again"));
+    }
+}

@@ -1,0 +1,31 @@
+package org.trestle.feature.groups;
+
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+
+import java.util.concurrent.Executor;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+
+/** Registers groups with the node. */
+public final class GroupsCapability {
+    public static final Capability DECLARATION = Capability.builder()
+            .commands(GroupCommands::definitions)
+            .table(GroupStore.TABLE, CONFIGURATION)
+            .table(GroupStore.NAMES, CONFIGURATION)
+            .table(Membership.TABLE, CONFIGURATION)
+            .table(RoomGroups.TABLE, CONFIGURATION)
+            .alarm(
+                    GroupSyncTask.GROUP_SYNC_INCOMPLETE,
+                    "A roster or a room has no space for all members of its groups.")
+            .build();
+
+    private GroupsCapability() {}
+
+    /** @param executor updates rosters and rooms */
+    public static void install(NodeContext node, SharedRosterSync rosters, Executor executor) {
+        GroupSyncTask sync = new GroupSyncTask(node.cluster(), rosters, node.timers(), executor, node.metrics());
+        node.hooks().addCommands(GroupCommands.definitions(), new GroupCommands(node.cluster(), node.settings(), sync));
+        node.hooks().addAlarms(sync);
+        node.hooks().closeWithNode("synchronization of groups", sync);
+    }
+}

@@ -1,0 +1,140 @@
+package org.trestle.feature.groups;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.roster.SharedRosterStore;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** Puts the members of each group with a shared roster into each other's rosters. Thread-safe; blocks. */
+public final class SharedRosterSync {
+    private static final int MAX_LISTED_ACCOUNTS = 5;
+
+    /** The state in which a roster was found to agree with the account's groups, or to have no room for their members. */
+    private record Checked(long rosterVersion, List<GroupSnapshot.Revision> groups, boolean fits) {}
+
+    private final Cluster cluster;
+    private final SharedRosterStore rosters;
+    private final Object lock = new Object();
+
+    /** The result of the latest check of each account. Guarded by the lock. */
+    private final Map<String, Checked> checked = new HashMap<>();
+
+    private volatile List<String> overfull = List.of();
+
+    public SharedRosterSync(Cluster cluster) {
+        this.cluster = cluster;
+        this.rosters = new SharedRosterStore(cluster.tables());
+    }
+
+    /**
+     * Stores the groups of an LDAP directory, and then does the same as {@link #run}. During a rolling upgrade it does
+     * nothing, because some members do not know the tables of groups.
+     */
+    public int run(DirectoryGroups directory, BooleanSupplier timeIsUp, List<String> problems) throws ConsoleException {
+        if (cluster.level() < Cluster.LEVEL_VERIFIED_DATA) {
+            return 0;
+        }
+        synchronized (lock) {
+            int rejected = directory.store(cluster.tables(), problems);
+            int remaining = rejected > 0 ? rejected : run(timeIsUp);
+            List<String> refused = overfull.stream()
+                    .filter(account -> account.endsWith("@" + directory.domain()))
+                    .toList();
+            if (!refused.isEmpty() && !directory.members().isEmpty()) {
+                problems.add(describe(refused) + "; select fewer groups with --roster-groups");
+            }
+            return remaining;
+        }
+    }
+
+    /** Updates rosters until {@code timeIsUp} returns true. Returns the number of accounts that remain for the next run. */
+    int run(BooleanSupplier timeIsUp) throws ConsoleException {
+        synchronized (lock) {
+            GroupSnapshot snapshot = new GroupSnapshot(cluster.tables());
+            checked.keySet().retainAll(snapshot.accounts());
+            ChangeBatcher changes = new ChangeBatcher(cluster.tables());
+            int remaining = 0;
+            for (String jid : snapshot.accounts()) {
+                BareJid account = BareJid.of(jid);
+                List<Group> groups = snapshot.groupsOf(jid).stream()
+                        .filter(Group::sharedRoster)
+                        .toList();
+                List<GroupSnapshot.Revision> revisions =
+                        groups.stream().map(snapshot::revision).toList();
+                long version = rosters.version(account);
+                Checked last = checked.get(jid);
+                if (last != null
+                        && last.rosterVersion() == version
+                        && last.groups().equals(revisions)) {
+                    continue;
+                }
+                if (timeIsUp.getAsBoolean()) {
+                    remaining++;
+                    continue;
+                }
+                Change change;
+                try {
+                    change = rosters.plan(account, contacts(snapshot, jid, groups));
+                } catch (IllegalArgumentException overLimit) {
+                    checked.put(jid, new Checked(version, revisions, false));
+                    continue;
+                }
+                if (change.ops().isEmpty()) {
+                    checked.put(jid, new Checked(version, revisions, true));
+                } else {
+                    checked.remove(jid);
+                    changes.add(change);
+                }
+            }
+            overfull = checked.entrySet().stream()
+                    .filter(account -> !account.getValue().fits())
+                    .map(Map.Entry::getKey)
+                    .sorted()
+                    .toList();
+            return remaining + changes.flush();
+        }
+    }
+
+    /** Describes the rosters that had no room for their shared contacts in the latest run, or returns null. Does not block. */
+    @Nullable
+    String problem() {
+        List<String> accounts = overfull;
+        return accounts.isEmpty() ? null : describe(accounts);
+    }
+
+    private static String describe(List<String> accounts) {
+        int more = accounts.size() - MAX_LISTED_ACCOUNTS;
+        return "the shared contacts do not fit into the rosters of "
+                + accounts.stream().limit(MAX_LISTED_ACCOUNTS).collect(Collectors.joining(", "))
+                + (more > 0 ? " and " + more + " more" : "");
+    }
+
+    private static Map<BareJid, SharedRosterStore.SharedContact> contacts(
+            GroupSnapshot snapshot, String account, List<Group> groups) {
+        Map<BareJid, SharedRosterStore.SharedContact> contacts = new LinkedHashMap<>();
+        for (Group group : groups) {
+            for (String member : snapshot.members(group.id())) {
+                if (!member.equals(account)) {
+                    List<String> labels = contacts.computeIfAbsent(
+                                    BareJid.of(member),
+                                    first -> new SharedRosterStore.SharedContact(
+                                            snapshot.displayName(member), new ArrayList<>(1)))
+                            .groups();
+                    if (!labels.contains(group.name())) {
+                        labels.add(group.name());
+                    }
+                }
+            }
+        }
+        return contacts;
+    }
+}

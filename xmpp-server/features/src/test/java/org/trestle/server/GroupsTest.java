@@ -1,0 +1,196 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.time.SystemTimers;
+import org.trestle.feature.groups.GroupCommands;
+import org.trestle.feature.groups.GroupSyncTask;
+import org.trestle.feature.groups.SharedRosterSync;
+import org.trestle.feature.roster.SharedRosterStore;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.runtime.console.CommandDefinition;
+
+/** Tests what the members of local and LDAP groups see in their rosters and rooms. */
+final class GroupsTest extends LdapFixture {
+    private static final String ROOM = "team@conference.trestle.test";
+
+    private final ExecutorService background = Executors.newSingleThreadExecutor();
+    private GroupSyncTask sync;
+
+    @BeforeEach
+    void addAccounts() throws Exception {
+        TestCluster.Node node = cluster.node(0);
+        node.leads = true;
+        sync = new GroupSyncTask(
+                node, new SharedRosterSync(node), new SystemTimers(loops.next()), background, node.registry);
+        for (String name : List.of("alice", "bob", "carol")) {
+            await(accounts().add(name + "@trestle.test", "secret", false));
+        }
+    }
+
+    @AfterEach
+    void stopSync() {
+        sync.close();
+        background.shutdownNow();
+    }
+
+    @Test
+    void membersSeeEachOtherUntilTheyLeave() throws Exception {
+        Wire alice = session("alice");
+        addContact(alice, "carol@trestle.test", "Lunch");
+        roster(alice);
+        alice.send("<presence/>");
+        assertConnected(session("bob").send("<presence/>"));
+        group("add Team");
+        group("member add Team alice@trestle.test bob@trestle.test carol@trestle.test");
+        alice.until("<presence [^>]*from='bob@trestle.test/desk'");
+        assertContains(roster(alice), "subscription='both'><group>Lunch</group><group>Team</group>");
+
+        group("set Team --name Crew");
+        assertContains(roster(alice), "jid='bob@trestle.test' subscription='both'><group>Crew</group></item>");
+
+        group("del Crew");
+        alice.until("<presence (?=[^>]*type='unavailable')[^>]*from='bob@trestle.test/desk'");
+        String left = roster(alice);
+        assertContains(left, "subscription='none'><group>Lunch</group></item>");
+        assertFalse(left.contains("bob@"), left);
+    }
+
+    @Test
+    void aLaterAccountOrGroupOfTheSameNameInheritsNothing() throws Exception {
+        group("add Team");
+        group("member add Team alice@trestle.test bob@trestle.test");
+        Wire alice = session("alice");
+        roster(alice);
+        await(accounts().del("bob@trestle.test"));
+        alice.until("jid='bob@trestle.test' subscription='remove'");
+        await(accounts().add("bob@trestle.test", "secret", false));
+        assertFalse(group("show Team").contains("bob@"));
+
+        group("room add Team " + ROOM);
+        group("del Team");
+        group("add Team");
+        assertContains(group("show Team"), "Members       : none", "Rooms         : none");
+        assertContains(join(alice, "alice"), "registration-required");
+    }
+
+    @Test
+    void theMembersOwnARoomAndLoseItWhenTheyLeave() throws Exception {
+        group("add Team --roster off");
+        group("member add Team alice@trestle.test bob@trestle.test");
+        group("room add Team " + ROOM);
+        Wire alice = session("alice");
+        Wire bob = session("bob");
+        Wire carol = session("carol");
+        assertContains(join(alice, "alice"), "affiliation='owner'");
+        assertContains(join(bob, "bob"), "affiliation='owner'");
+        assertContains(join(carol, "carol"), "registration-required");
+        assertFalse(roster(alice).contains("bob@"));
+
+        setAffiliation(alice, "carol", "member");
+        group("member add Team carol@trestle.test");
+        assertContains(join(carol, "carol"), "affiliation='owner'");
+        group("member del Team bob@trestle.test carol@trestle.test");
+        bob.until("<status code='321'");
+        carol.until("<presence [^>]*from='" + ROOM + "/carol'((?!</presence>).)*affiliation='member'");
+
+        setAffiliation(alice, "bob", "outcast");
+        group("member add Team bob@trestle.test");
+        assertContains(join(bob, "bob"), "forbidden");
+    }
+
+    @Test
+    void ldapGroupsAndLocalGroupsShareRostersAndRooms() throws Exception {
+        ldap.addUser("dave", "displayName: Dave");
+        ldap.addUser("erin");
+        ldap.add("Ops", "objectClass: posixGroup", "memberUid: dave", "memberUid: erin");
+        configure("--roster-groups (objectClass=posixGroup) --force");
+        sync("");
+        group("add Team");
+        group("member add Team alice@trestle.test dave@trestle.test");
+        group("room add Ops " + ROOM + " --affiliation admin");
+        sync("");
+        Wire dave = session("dave");
+        assertContains(roster(dave), "jid='alice@trestle.test' subscription='both'><group>Team<", "<group>Ops<");
+        assertContains(join(dave, "dave"), "affiliation='admin'");
+        assertContains(run("member add Ops alice@trestle.test"), "FAILURE", "manages the group Ops");
+
+        ldap.set("Ops", "memberUid", "erin");
+        sync("");
+        dave.until("<status code='321'");
+        String left = roster(dave);
+        assertContains(left, "alice@trestle.test");
+        assertFalse(left.contains("erin@"), left);
+    }
+
+    @Test
+    void contactsThatAnEarlierReleaseSharedStayUntilTheDirectoryIsRead() throws Exception {
+        ldap.addUser("dave");
+        ldap.addUser("erin");
+        ldap.add("Ops", "objectClass: posixGroup", "memberUid: erin");
+        configure("--force");
+        sync("");
+        Tables tables = cluster.node(0).tables;
+        await(tables.commit(new SharedRosterStore(tables)
+                .plan(
+                        BareJid.of("dave@trestle.test"),
+                        Map.of(
+                                BareJid.of("erin@trestle.test"),
+                                new SharedRosterStore.SharedContact("", List.of("Ops"))))));
+        group("add Team");
+        group("member add Team alice@trestle.test");
+        Wire dave = session("dave");
+        assertContains(roster(dave), "erin@");
+
+        configure("--roster-groups (objectClass=posixGroup) --force");
+        sync("");
+        assertFalse(roster(dave).contains("erin@"));
+    }
+
+    private String run(String line) throws IOException {
+        TestCluster.Node node = cluster.node(0);
+        ClusterWideSettingsStore settings = new ClusterWideSettingsStore(node.tables);
+        if (settings.domain() == null) {
+            await(settings.domain(TestCluster.DOMAIN));
+        }
+        return TestConsole.run(
+                CommandDefinition.bind(GroupCommands.definitions(), new GroupCommands(node, settings, sync)),
+                "group " + line);
+    }
+
+    private String group(String line) throws IOException {
+        String output = run(line);
+        assertFalse(output.contains("FAILURE"), output);
+        return output;
+    }
+
+    private static String join(Wire client, String nickname) throws IOException {
+        return client.send("<presence id='join' to='" + ROOM + "/" + nickname
+                        + "'><x xmlns='http://jabber.org/protocol/muc'/></presence>")
+                .until("<presence [^>]*from='" + ROOM + "/" + nickname + "'.*?</presence>")
+                .group();
+    }
+
+    private static void setAffiliation(Wire owner, String user, String affiliation) throws IOException {
+        owner.send("<iq type='set' id='affiliation' to='" + ROOM
+                        + "'><query xmlns='http://jabber.org/protocol/muc#admin'>" + "<item jid='" + user
+                        + "@trestle.test' affiliation='" + affiliation + "'/></query></iq>")
+                .until("<iq (?=[^>]*type='result')[^>]*id='affiliation'");
+    }
+
+    private static void await(CompletionStage<?> stage) {
+        stage.toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
+    }
+}
