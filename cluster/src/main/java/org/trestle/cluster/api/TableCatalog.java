@@ -58,6 +58,9 @@ public final class TableCatalog {
             Map.entry("of-account.fast-tokens", LIVE_STATE),
             // Revocations are DURABLE_STATE, like the push registrations and upload slots that they apply to.
             Map.entry("of-account.revocations", DURABLE_STATE),
+            Map.entry("of-account.device-passwords", DURABLE_STATE), // A rollback must not undo a revocation.
+            Map.entry("of-account.oidc-link", CONFIGURATION),
+            Map.entry(".oidc-link-guard", LIVE_STATE),
             Map.entry("of-account.shared-contacts", CONFIGURATION),
             Map.entry("of-account.rosters", CONFIGURATION),
             Map.entry("of-account.blocking", CONFIGURATION),

@@ -122,6 +122,7 @@ final class AccountImport {
         if (row == null
                 || (passwords
                         && new ExternalAccountStore(tables).activeLink(row.key()) == null
+                        && !new IdentityLinkStore(tables).isLinked(row.key())
                         && !hasPassword(row, account.password()))) {
             batch.keys().put(account.jid(), derivation.derive(account.password()));
             if (row != null && !isPassword(row, account.password())) {

@@ -11,11 +11,11 @@ import org.trestle.cluster.api.VersionedEncoding;
  *
  * @param disabled whether an administrator has disabled it
  * @param expiry when a guest account expires and is deleted; null for a permanent account
- * @param suspended whether the LDAP directory to which the account is linked does not allow it to log in
+ * @param suspended whether the LDAP directory or OpenID provider to which the account is linked does not allow it to log in
  */
 public record AccountStatus(boolean disabled, @Nullable Instant expiry, boolean suspended) {
 
-    /** Creates the status of an account that no LDAP directory has suspended. */
+    /** Creates the status of an account that is not suspended. */
     public AccountStatus(boolean disabled, @Nullable Instant expiry) {
         this(disabled, expiry, false);
     }
@@ -36,7 +36,7 @@ public record AccountStatus(boolean disabled, @Nullable Instant expiry, boolean 
         return new AccountStatus(false, Instant.ofEpochMilli(expiry.toEpochMilli()));
     }
 
-    /** Returns whether an administrator has disabled the account or its LDAP directory has suspended it. */
+    /** Returns whether an administrator has disabled the account or its directory or provider has suspended it. */
     public boolean isDisabledOrSuspended() {
         return disabled || suspended;
     }

@@ -35,15 +35,26 @@ public final class CredentialRevocations {
      * still current, because the credential is not affected by revocations that precede this call.
      */
     public LoginCredential issue(String jid, String device) {
+        return issue(jid, device, "");
+    }
+
+    /** Like {@link #issue(String, String)}, for a login that also ends with a device password unless that ID is empty. */
+    public LoginCredential issue(String jid, String device, String devicePassword) {
         return new LoginCredential(
                 Long.toHexString(ThreadLocalRandom.current().nextLong()),
                 device,
-                RevocationRecord.decode(tables.get(TABLE, jid)).generation());
+                RevocationRecord.decode(tables.get(TABLE, jid)).generation(),
+                devicePassword);
     }
 
-    /** Returns whether the credential was revoked, or its account is disabled or suspended. */
+    /** Returns whether the credential or its device password was revoked, or its account is disabled or suspended. */
     public boolean isRevoked(String jid, LoginCredential credential) {
         return RevocationRecord.decode(tables.get(TABLE, jid)).covers(credential)
+                || (!credential.devicePassword().isEmpty()
+                        && tables.get(
+                                        DevicePasswordStore.TABLE,
+                                        DevicePasswordStore.key(jid, credential.devicePassword()))
+                                == null)
                 || AccountStatus.decode(tables.get(AccountStatus.TABLE, jid)).isDisabledOrSuspended();
     }
 
@@ -69,7 +80,15 @@ public final class CredentialRevocations {
                     }
                 }))
                 .toList();
-        return () -> all.forEach(ListenerRegistration::close);
+        ListenerRegistration passwords = tables.watch(DevicePasswordStore.TABLE, (before, after) -> {
+            if (before != null && after == null) {
+                listener.accept(DevicePasswordStore.account(before));
+            }
+        });
+        return () -> {
+            all.forEach(ListenerRegistration::close);
+            passwords.close();
+        };
     }
 
     /** Revokes the credentials of these devices, or of all devices if {@code devices} is null. */

@@ -148,7 +148,7 @@ public final class ExternalAccountStore {
         return change;
     }
 
-    private static void setSuspended(Change.Builder change, AccountState state, boolean suspended) {
+    static void setSuspended(Change.Builder change, AccountState state, boolean suspended) {
         AccountStatus status =
                 new AccountStatus(state.status().disabled(), state.status().expiry(), suspended);
         if (status.equals(state.status())) {

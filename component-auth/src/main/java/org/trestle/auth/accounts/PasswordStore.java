@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.Credentials;
+import org.trestle.auth.scram.DevicePassword;
 import org.trestle.auth.scram.PasswordVerdict;
 import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramKey;
@@ -41,6 +42,11 @@ public record PasswordStore(Credentials users, Credentials operators, ExternalPa
     @Override
     public Set<ScramHash> hashes(String domain, @Nullable String jid) {
         return users.hashes(domain, jid);
+    }
+
+    @Override
+    public List<DevicePassword> devicePasswords(String account, ScramKeys own) {
+        return of(account).devicePasswords(account, own);
     }
 
     @Override

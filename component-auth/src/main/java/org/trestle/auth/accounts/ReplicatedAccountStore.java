@@ -13,12 +13,14 @@ import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.Credentials;
+import org.trestle.auth.scram.DevicePassword;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramKey;
@@ -51,6 +53,8 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     private final FastTokenStore tokens;
     private final CredentialRevocations revocations;
     private final ExternalAccountStore external;
+    private final IdentityLinkStore identityLinks;
+    private final DevicePasswordStore devicePasswords;
     private final IntSupplier featureLevel;
 
     public ReplicatedAccountStore(Tables tables, KeyDerivation derivation) {
@@ -96,6 +100,8 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         this.derivation = derivation;
         this.accountData = new AccountData(tables);
         this.external = new ExternalAccountStore(tables);
+        this.identityLinks = new IdentityLinkStore(tables);
+        this.devicePasswords = new DevicePasswordStore(tables, derivation, clock);
         this.revocations = new CredentialRevocations(tables);
         this.missingKeys = new AccountsWithoutScramKeyCounter(tables);
         this.tokens = new FastTokenStore(tables, this, this::isTemporary, clock);
@@ -132,21 +138,27 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
             return failed(ErrorCategory.CONFLICT, existsAlready(key));
         }
         return derived(prepared)
-                .thenCompose(keys -> deletedNames
-                        .prepare(List.of(key))
-                        .thenCompose(clean -> accountData.deleteExcess(key))
+                .thenCompose(keys -> prepareAddition(key)
                         .thenCompose(leftovers ->
-                                tables.commit(added(key, new AccountRow(admin, keys), accountStatus, leftovers))))
+                                tables.commit(addition(key, new AccountRow(admin, keys), accountStatus, leftovers)
+                                        .build())))
                 .thenCompose(outcome -> outcome.applied()
                         ? awaitAppliedEverywhere(new Account(key, admin, accountStatus))
                         : failed(ErrorCategory.CONFLICT, existsAlready(key)));
+    }
+
+    /** Removes what a former account of this name has left behind, and completes with the rows that {@link #addition} must delete. */
+    CompletionStage<List<Row>> prepareAddition(String key) {
+        return exists(key)
+                ? failed(ErrorCategory.CONFLICT, existsAlready(key))
+                : deletedNames.prepare(List.of(key)).thenCompose(clean -> accountData.deleteExcess(key));
     }
 
     /**
      * Builds the change that adds an account. It also deletes leftover rows of a former account with the same name, so
      * that the new account does not inherit them.
      */
-    private Change added(String key, AccountRow account, AccountStatus accountStatus, List<Row> leftovers) {
+    Change.Builder addition(String key, AccountRow account, AccountStatus accountStatus, List<Row> leftovers) {
         Change.Builder change = Change.of()
                 .put(TABLE, key, account.encode(AccountIdentity.create(featureLevel.getAsInt())), Change.ABSENT);
         DeletedAccountTombstones.requireClean(change, key);
@@ -161,7 +173,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         if (!ordinary) {
             change.put(AccountStatus.TABLE, key, accountStatus.encode());
         }
-        return change.build();
+        return change;
     }
 
     @Override
@@ -187,6 +199,13 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
                 return failed(
                         ErrorCategory.CONFLICT,
                         "the LDAP directory manages the password of " + row.key() + "; change it there");
+            }
+            if (identityLinks.isLinked(row.key())) {
+                // Otherwise, a device could give itself a password that outlasts its revocation.
+                return failed(
+                        ErrorCategory.CONFLICT,
+                        row.key() + " signs in at the OpenID provider and has only device passwords, which the page"
+                                + " /devices issues; \"xmpp oidc unlink " + row.key() + "\" makes it a local account");
             }
             boolean admin = AccountRow.decode(row).admin();
             return keys(derivation, password).thenCompose(keys -> {
@@ -325,9 +344,34 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     @Override
     public List<String> passwordVersions(String jid) {
         ExternalAccountStore.Link link = external.activeLink(jid);
-        return link == null || keys(jid) == null
-                ? Credentials.super.passwordVersions(jid)
-                : List.of(link.passwordVersion());
+        ScramKeys keys = keys(jid);
+        if (keys == null) {
+            return List.of();
+        }
+        return link != null
+                ? List.of(link.passwordVersion())
+                : Stream.concat(
+                                keys.all().stream().map(ScramKey::version),
+                                devicePasswords(jid, keys).stream().map(DevicePassword::version))
+                        .toList();
+    }
+
+    @Override
+    public List<DevicePassword> devicePasswords(String jid, ScramKeys own) {
+        return identityLinks.isLinked(jid)
+                ? devicePasswords.list(jid).stream()
+                        .filter(each -> each.keys().hasSaltsOf(own))
+                        .toList()
+                : List.of();
+    }
+
+    public DevicePasswordStore devicePasswordStore() {
+        return devicePasswords;
+    }
+
+    /** Returns the operations on the accounts of an OpenID provider. */
+    public LinkedAccounts linked() {
+        return new LinkedAccounts(tables, this, derivation);
     }
 
     @Override

@@ -75,6 +75,11 @@ public interface Credentials {
                 : keys.all().stream().map(ScramKey::version).toList();
     }
 
+    /** Returns the account's further passwords, which share the salts of {@code own}, the account's own keys. */
+    default List<DevicePassword> devicePasswords(String jid, ScramKeys own) {
+        return List.of();
+    }
+
     /** Returns whether an external account source, such as a directory, manages the account's password. */
     default boolean isExternal(String jid) {
         return false;

@@ -6,6 +6,7 @@ import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -66,6 +67,27 @@ public final class KeyDerivation implements AutoCloseable {
     /** Checks in constant time whether the keys were derived from any form of this password. */
     public CompletionStage<Boolean> matches(ScramKeys keys, String password) {
         return submit(() -> matchesNow(keys, password));
+    }
+
+    /** Derives keys with the salts and iteration counts of {@code model} from a password that SASLprep does not change. */
+    public CompletionStage<ScramKeys> keysWithSaltsOf(ScramKeys model, String password) {
+        return submit(() -> ScramKeys.from(
+                model.all().stream().map(key -> rederive(key, password)).toList()));
+    }
+
+    /**
+     * Finds the device password that equals {@code password}. All of them must have the same salts, so this takes one
+     * derivation, like {@link #matches}, however many there are.
+     */
+    CompletionStage<Optional<DevicePassword>> find(List<DevicePassword> candidates, String password) {
+        return submit(() -> {
+            byte[] storedKey =
+                    rederive(candidates.get(0).keys().sha256(), password).storedKey();
+            return candidates.stream()
+                    .filter(each -> MessageDigest.isEqual(
+                            storedKey, each.keys().sha256().storedKey()))
+                    .findFirst();
+        });
     }
 
     /** Returns the number of derivations rejected because the queue was full. */

@@ -1,5 +1,6 @@
 package org.trestle.auth.scram;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.auth.attempts.LoginRefusal;
@@ -36,6 +37,19 @@ public final class PlaintextPasswordVerifier {
             closed = keys == null ? credentials.blocked(jid) : null;
         } catch (IllegalStateException unreadable) {
             return CompletableFuture.failedFuture(unreadable);
+        }
+        ScramKeys own = closed == null ? keys : closed.keys();
+        List<DevicePassword> devices = own == null ? List.of() : credentials.devicePasswords(jid, own);
+        if (!devices.isEmpty()) {
+            // Nobody knows the own password of an account that has device passwords.
+            return derivation.find(devices, password).thenApply(found -> {
+                if (found.isEmpty()) {
+                    return PasswordVerdict.refused(LoginRefusal.WRONG_PASSWORD);
+                }
+                return closed == null
+                        ? PasswordVerdict.accepted(found.get().version())
+                        : PasswordVerdict.refused(closed.reason().refusal());
+            });
         }
         if (closed != null) {
             LoginRefusal bar = closed.reason().refusal();

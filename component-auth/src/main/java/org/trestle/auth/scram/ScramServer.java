@@ -46,6 +46,12 @@ public final class ScramServer {
      */
     private @Nullable ScramKey otherKey;
 
+    /** The account's own keys, or null if it does not exist. */
+    private @Nullable ScramKeys accountKeys;
+
+    /** The device password that the client has proved, or null. */
+    private @Nullable DevicePassword device;
+
     private String username = "";
     private String serverFirst = "";
     private boolean known;
@@ -103,13 +109,15 @@ public final class ScramServer {
                 (clientFirst.bare() + "," + serverFirst + "," + parsed.withoutProof()).getBytes(StandardCharsets.UTF_8);
         boolean fits = proves(expected, authMessage, parsed.proof());
         boolean fitsOther = proves(other, authMessage, parsed.proof());
-        if (!known || !(fits || fitsOther)) {
+        ScramKey deviceKey = findDeviceKey(authMessage, parsed.proof());
+        ScramKey proven = fits ? expected : fitsOther ? other : deviceKey;
+        if (!known || proven == null) {
             return new Refused(known ? LoginRefusal.WRONG_PASSWORD : LoginRefusal.NO_ACCOUNT);
         }
         if (blockReason != null) {
             return new Refused(blockReason.refusal());
         }
-        byte[] signature = parameters.hash().hmac((fits ? expected : other).serverKey(), authMessage);
+        byte[] signature = parameters.hash().hmac(proven.serverKey(), authMessage);
         String verifier = "v=" + Base64.getEncoder().encodeToString(signature);
         return new Proven(verifier.getBytes(StandardCharsets.US_ASCII), username);
     }
@@ -119,7 +127,26 @@ public final class ScramServer {
      * changes when the password changes; see {@link Credentials#passwordVersions}.
      */
     public String passwordVersion() {
+        if (device != null) {
+            return device.version();
+        }
         return key == null ? "" : key.version();
+    }
+
+    /** Returns the key of the device password for which the proof holds, or null. All of them have the salt that was sent. */
+    private @Nullable ScramKey findDeviceKey(byte[] authMessage, byte[] proof) {
+        if (accountKeys == null) {
+            return null;
+        }
+        for (DevicePassword candidate :
+                credentials.devicePasswords(username + "@" + parameters.domain(), accountKeys)) {
+            ScramKey stored = candidate.keys().of(parameters.hash());
+            if (stored != null && proves(stored, authMessage, proof)) {
+                device = candidate;
+                return stored;
+            }
+        }
+        return null;
     }
 
     private ScramReply answer(ScramClientFirstMessage parsed, String jid) {
@@ -139,6 +166,7 @@ public final class ScramServer {
         }
         ScramKey own = keys == null ? null : keys.of(parameters.hash());
         known = own != null;
+        accountKeys = keys;
         ScramKey chosen = own == null ? decoy : own;
         key = chosen;
         ScramKey other = keys == null || keys.alternate() == null

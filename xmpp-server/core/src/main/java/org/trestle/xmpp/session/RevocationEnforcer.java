@@ -56,9 +56,9 @@ public final class RevocationEnforcer implements AutoCloseable {
     }
 
     /** Issues the credential of a stream that has authenticated, and runs {@code revoked} if it is revoked. */
-    public UnboundLogin login(BareJid account, String device, Runnable revoked) {
+    public UnboundLogin login(BareJid account, String device, String devicePassword, Runnable revoked) {
         String jid = account.toString();
-        WaitingStream stream = new WaitingStream(jid, revocations.issue(jid, device), revoked);
+        WaitingStream stream = new WaitingStream(jid, revocations.issue(jid, device, devicePassword), revoked);
         waiting.compute(jid, (same, streams) -> {
             Set<WaitingStream> all = streams == null ? ConcurrentHashMap.newKeySet() : streams;
             all.add(stream);

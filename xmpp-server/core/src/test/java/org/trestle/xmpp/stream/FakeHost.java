@@ -89,7 +89,7 @@ public final class FakeHost implements ClientStreamBackend, ComponentStreamBacke
     }
 
     @Override
-    public UnboundLogin login(BareJid account, String device, Runnable revoked) {
+    public UnboundLogin login(BareJid account, String device, String devicePassword, Runnable revoked) {
         return new UnboundLogin() {
             @Override
             public LoginCredential credential() {

@@ -19,6 +19,7 @@ import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslStep;
 import org.trestle.auth.scram.ChannelBindings;
+import org.trestle.auth.scram.DevicePassword;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -71,6 +72,14 @@ final class HttpPasswordVerifier {
         LoginCredentials attempt = new LoginCredentials(request.client().getAddress(), accountDomain, local, password);
         return verify(attempt).thenCompose(step -> {
             if (step instanceof SaslStep.Success success) {
+                if (!DevicePassword.idOf(success.passwordVersion()).isEmpty()) {
+                    // A password that is stored on a phone must not bypass the provider's checks, such as a second
+                    // factor.
+                    return HttpRoute.now(
+                            errors.error(
+                                    HttpResponseStatus.FORBIDDEN,
+                                    "a device password is valid only for XMPP clients; use single sign-on, or an operator account"));
+                }
                 return then.apply(
                         accountDomain.isEmpty() ? success.username() : success.username() + "@" + accountDomain);
             }

@@ -84,8 +84,8 @@ public final class SessionBindingBackend implements ClientStreamBackend {
     }
 
     @Override
-    public UnboundLogin login(BareJid account, String device, Runnable revoked) {
-        return sessions.enforcer().login(account, device, revoked);
+    public UnboundLogin login(BareJid account, String device, String devicePassword, Runnable revoked) {
+        return sessions.enforcer().login(account, device, devicePassword, revoked);
     }
 
     @Override

@@ -5,6 +5,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.sasl.FastLogin;
 import org.trestle.auth.sasl.SaslStep;
+import org.trestle.auth.scram.DevicePassword;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.StanzaReader;
@@ -115,7 +116,11 @@ final class ClientNegotiation {
     boolean issueCredential(SaslStep.Success success, @Nullable FastLogin fast) {
         BareJid jid = BareJid.of(success.username(), domain());
         stopWatchingLogin();
-        UnboundLogin issued = host.login(jid, fast == null ? "" : fast.device(jid.toString()), this::onRevoked);
+        UnboundLogin issued = host.login(
+                jid,
+                fast == null ? "" : fast.device(jid.toString()),
+                DevicePassword.idOf(success.passwordVersion()),
+                this::onRevoked);
         login = issued;
         stream.credential(issued.credential());
         return (success.passwordVersion().isEmpty() || host.mechanisms().isCurrent(domain(), success))

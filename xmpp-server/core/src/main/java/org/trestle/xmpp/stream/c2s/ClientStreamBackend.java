@@ -40,9 +40,10 @@ public interface ClientStreamBackend {
      * Issues the credential of a client that has just authenticated, and starts to watch it.
      *
      * @param device the name of the client installation, or empty if the client has not identified itself
+     * @param devicePassword the ID of the device password from which the login derives, or empty
      * @param revoked runs on any thread when the credential is revoked or its account is deleted
      */
-    UnboundLogin login(BareJid account, String device, Runnable revoked);
+    UnboundLogin login(BareJid account, String device, String devicePassword, Runnable revoked);
 
     /** Returns the listener for login events. */
     default LoginListener logins() {
