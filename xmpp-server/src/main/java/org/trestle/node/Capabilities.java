@@ -16,6 +16,7 @@ import org.trestle.feature.contact.ContactCapability;
 import org.trestle.feature.devices.DevicesCapability;
 import org.trestle.feature.edge.admin.EdgeCapability;
 import org.trestle.feature.federation.admin.FederationCapability;
+import org.trestle.feature.gateway.GatewayCapability;
 import org.trestle.feature.groups.GroupsCapability;
 import org.trestle.feature.jitsi.admin.JitsiCapability;
 import org.trestle.feature.ldap.LdapCapability;
@@ -86,6 +87,7 @@ public final class Capabilities {
             subsystem(
                     CallBridgeCommands::definitions,
                     (node, core) -> new CallBridgeCommands(node.cluster(), node.callBridges(), node.settings())),
+            capability(GatewayCapability.DECLARATION, (node, core) -> GatewayCapability.install(node)),
             subsystem(
                     ClusterCommands::definitions,
                     (node, core) ->

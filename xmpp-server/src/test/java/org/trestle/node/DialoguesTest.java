@@ -48,7 +48,8 @@ import org.trestle.runtime.shell.Terminal;
  * Checks the console's exact output. Each file in {@code src/test/dialogues/console} is a session with a node.
  * {@code $} precedes a command and {@code <} the reply to a prompt; the output follows. {@code !} precedes a command
  * that must fail, {@code = 2} one whose exit code is 2, and {@code #} a directive that changes the fake node between
- * commands. {@code -Dtrestle.golden=write} regenerates the files.
+ * commands. {@code -Dtrestle.golden=write} regenerates the files, and {@code -Dtrestle.dialogue=NAME} selects
+ * those whose name matches the regular expression NAME.
  */
 final class DialoguesTest {
     private static final Path DIALOGUES = Path.of("src/test/dialogues/console");
@@ -67,6 +68,9 @@ final class DialoguesTest {
     Stream<DynamicTest> dialogues() throws IOException {
         try (Stream<Path> files = Files.list(DIALOGUES)) {
             return files.sorted().toList().stream()
+                    .filter(file -> file.getFileName()
+                            .toString()
+                            .matches(System.getProperty("trestle.dialogue", ".*") + "\\.txt"))
                     .map(file -> DynamicTest.dynamicTest(file.getFileName().toString(), () -> replay(file)));
         }
     }

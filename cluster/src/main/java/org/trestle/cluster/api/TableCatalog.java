@@ -42,12 +42,13 @@ public final class TableCatalog {
             Map.entry(".acme", DURABLE_STATE),
             Map.entry(".acme-challenges", LIVE_STATE),
 
-            // Tables of operator accounts and call bridges.
+            // Tables of operator accounts, call bridges and other components.
             Map.entry("operators", CONFIGURATION),
             Map.entry("operators.ssh", CONFIGURATION),
             Map.entry(".page-sessions", LIVE_STATE),
             Map.entry("callbridges", CONFIGURATION),
             Map.entry("callbridge-grants", CONFIGURATION),
+            Map.entry("components", CONFIGURATION),
 
             // Tables of user accounts and their data.
             Map.entry(".auth", CONFIGURATION),

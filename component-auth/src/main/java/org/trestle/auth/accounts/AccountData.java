@@ -83,7 +83,8 @@ final class AccountData {
         for (String table : tables.names()) {
             if (table.startsWith(Accounts.DATA_TABLE_PREFIX)) {
                 for (Row row : tables.rows(table)) {
-                    if (tables.get(ReplicatedAccountStore.TABLE, account(row)) == null) {
+                    // An owner without a localpart is a gateway. Its uploads stay until they expire.
+                    if (account(row).contains("@") && tables.get(ReplicatedAccountStore.TABLE, account(row)) == null) {
                         orphans.add(row);
                     }
                 }

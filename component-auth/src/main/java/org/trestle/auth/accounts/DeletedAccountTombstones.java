@@ -42,6 +42,7 @@ public final class DeletedAccountTombstones {
 
     private static final String DOMAINS = "domains";
     private static final String CALL_BRIDGES = "callbridges";
+    private static final String GATEWAYS = "components";
     private static final int MAX_BATCH_NAMES = 200;
 
     /**
@@ -157,7 +158,11 @@ public final class DeletedAccountTombstones {
         Set<String> batch = Set.copyOf(names);
         Predicate<String> deleted = jid -> {
             String name = batch.contains(jid) ? jid : callBridgeOf(jid, batch::contains);
-            return name != null && (tables.get(TABLE, name) != null || (untracked && !exists(name)));
+            // A rollback that turns a call bridge into a gateway, or back, leaves a tombstone for a name that still
+            // exists.
+            return name != null
+                    && (name.contains("@") || !exists(name))
+                    && (tables.get(TABLE, name) != null || (untracked && !exists(name)));
         };
         // Each node ends the sessions of a deleted account when it applies the deletion. Wait until all nodes have done
         // so and the last writes of those sessions are applied, so that the cleanup finds every right that the account
@@ -187,7 +192,9 @@ public final class DeletedAccountTombstones {
     }
 
     private boolean exists(String name) {
-        return tables.get(name.contains("@") ? ReplicatedAccountStore.TABLE : CALL_BRIDGES, name) != null;
+        return name.contains("@")
+                ? tables.get(ReplicatedAccountStore.TABLE, name) != null
+                : tables.get(CALL_BRIDGES, name) != null || tables.get(GATEWAYS, name) != null;
     }
 
     /**

@@ -3,6 +3,7 @@ package org.trestle.auth.callbridge;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ListenerRegistration;
 
@@ -12,6 +13,17 @@ import org.trestle.cluster.api.ListenerRegistration;
  * {@link org.trestle.cluster.api.ClusterUnavailableException}. Thread-safe.
  */
 public interface CallBridges {
+
+    /** Returns the other components. They are not call bridges, but {@link #check} and {@link #onRevoked} cover them too. */
+    GatewayStore gateways();
+
+    /** Returns the names of all call bridges, followed by those of all gateways. */
+    default List<String> componentNames() {
+        return Stream.concat(
+                        list().stream().map(CallBridge::name),
+                        gateways().list().stream().map(Gateway::name))
+                .toList();
+    }
 
     /**
      * Checks a handshake (XEP-0114 section 3): {@code digestHex} must be the hexadecimal SHA-1 of the stream ID

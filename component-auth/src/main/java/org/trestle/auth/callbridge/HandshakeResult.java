@@ -45,6 +45,7 @@ public sealed interface HandshakeResult {
             String known = "no call bridge is named \"" + name + "\"";
             return ownerOfThatSecret == null
                     ? known + "; add it on any node: xmpp callbridge add " + name
+                            + " (for a gateway: xmpp component add " + name + ")"
                     : known + ", and the secret presented is that of " + ownerOfThatSecret + ": set its unique name to "
                             + ownerOfThatSecret + ", or type: xmpp callbridge add " + name;
         }
@@ -56,12 +57,15 @@ public sealed interface HandshakeResult {
      * @param fingerprint the fingerprint of the expected secret
      * @param ownerOfThatSecret the call bridge whose secret was presented, or null if it matches none
      * @param presented the fingerprint of the presented secret, known only if it matches a call bridge
+     * @param ofGateway whether the name is that of a {@link Gateway}
      */
     record WrongSecret(
             String name,
             String fingerprint,
             @Nullable String ownerOfThatSecret,
-            @Nullable String presented) implements HandshakeResult {
+            @Nullable String presented,
+            boolean ofGateway)
+            implements HandshakeResult {
         @Override
         public String label() {
             return ownerOfThatSecret == null ? "wrong-secret" : "secret-of-another";
@@ -70,9 +74,11 @@ public sealed interface HandshakeResult {
         @Override
         public String description() {
             String remedy = " The cluster's secret of " + name + " has fingerprint " + fingerprint
-                    + ", the same on all nodes; to see it, type: xmpp callbridge list --show-secrets";
+                    + ", the same on all nodes; to see it, type: xmpp " + (ofGateway ? "component" : "callbridge")
+                    + " list --show-secrets";
             return ownerOfThatSecret == null
-                    ? name + " presented a secret that no call bridge has (mistyped, or of another cluster)." + remedy
+                    ? name + " presented a secret that no " + (ofGateway ? "component" : "call bridge")
+                            + " has (mistyped, or of another cluster)." + remedy
                     : name + " presented a secret whose fingerprint " + presented + " is that of " + ownerOfThatSecret
                             + " (pasted in the wrong field)." + remedy;
         }

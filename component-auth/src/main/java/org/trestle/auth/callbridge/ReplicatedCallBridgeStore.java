@@ -34,8 +34,8 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     public static final int MAX_CALL_BRIDGES = 1000;
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedCallBridgeStore.class);
-    private static final String TABLE = "callbridges";
-    private static final String GRANTS = "callbridge-grants";
+    static final String TABLE = "callbridges";
+    static final String GRANTS = "callbridge-grants";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int NAME_LIMIT = 63;
     private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9_-]*[a-z0-9])?");
@@ -44,6 +44,7 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     private final Tables tables;
     private final SecureRandom random;
     private final DeletedAccountTombstones deletedNames;
+    private final GatewayStore gateways;
 
     public ReplicatedCallBridgeStore(Tables tables, SecureRandom random) {
         this(tables, random, new DeletedAccountTombstones(tables));
@@ -57,13 +58,20 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
         this.deletedNames = deletedNames;
         this.tables = tables;
         this.random = random;
+        this.gateways = new GatewayStore(tables, deletedNames);
+    }
+
+    @Override
+    public GatewayStore gateways() {
+        return gateways;
     }
 
     @Override
     public HandshakeResult check(String name, String streamId, String digestHex) {
         String requestedName = shortened(name).toLowerCase(Locale.ROOT);
         byte[] digest = digest(digestHex);
-        CallBridge known = find(requestedName);
+        Gateway gateway = gateways.find(requestedName);
+        CallBridge known = gateway == null ? find(requestedName) : credentialsOf(gateway);
         if (known != null && MessageDigest.isEqual(handshake(streamId, known.secret()), digest)) {
             return new HandshakeResult.Accepted(known.name());
         }
@@ -75,7 +83,8 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
                 known.name(),
                 known.fingerprint(),
                 owner == null ? null : owner.name(),
-                owner == null ? null : owner.fingerprint());
+                owner == null ? null : owner.fingerprint(),
+                gateway != null);
     }
 
     @Override
@@ -104,10 +113,7 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
         String key = name.toLowerCase(Locale.ROOT);
         Row row = tables.get(TABLE, key);
         if (row == null) {
-            return failed(
-                    ErrorCategory.MISSING,
-                    "there is no call bridge named \"" + shortened(name) + "\"; to see them, type: "
-                            + "xmpp callbridge list");
+            return missing(name);
         }
         Change change = Change.of()
                 .delete(TABLE, key, row.version())
@@ -126,10 +132,7 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     public CompletionStage<Void> grant(String name, boolean granted) {
         String key = name.toLowerCase(Locale.ROOT);
         if (tables.get(TABLE, key) == null) {
-            return failed(
-                    ErrorCategory.MISSING,
-                    "there is no call bridge named \"" + shortened(name) + "\"; to see them, type: "
-                            + "xmpp callbridge list");
+            return missing(name);
         }
         Change.Builder change = Change.of();
         return tables.commit((granted ? change.put(GRANTS, key, FORMAT.write(out -> {})) : change.delete(GRANTS, key))
@@ -164,25 +167,32 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
 
     @Override
     public ListenerRegistration onRevoked(Consumer<String> listener) {
-        return tables.watch(TABLE, (before, after) -> {
+        ListenerRegistration ofGateways = gateways.onRevoked(listener);
+        ListenerRegistration ofBridges = tables.watch(TABLE, (before, after) -> {
             if (before != null && (after == null || !MessageDigest.isEqual(before.value(), after.value()))) {
                 listener.accept(before.key());
             }
         });
+        return () -> {
+            ofBridges.close();
+            ofGateways.close();
+        };
     }
 
     private CompletionStage<CallBridge> write(String name, Secret secret, boolean sameIsFine) {
         String key = name.toLowerCase(Locale.ROOT);
-        if (key.length() > NAME_LIMIT || !NAME.matcher(key).matches()) {
-            return failed(invalidNameMessage(name));
+        String problem = nameProblem("call bridge", name);
+        if (problem != null) {
+            return failed(problem);
         }
         if (tables.rows(TABLE).size() >= MAX_CALL_BRIDGES && tables.get(TABLE, key) == null) {
-            return failed(
-                    ErrorCategory.CONFLICT,
-                    "there are " + MAX_CALL_BRIDGES + " call bridges, which is the limit; delete one first");
+            return full();
         }
         Change change = DeletedAccountTombstones.requireClean(
-                        Change.of().put(TABLE, key, encoded(secret), Change.ABSENT), key)
+                        Change.of()
+                                .put(TABLE, key, encoded(secret), Change.ABSENT)
+                                .delete(GatewayStore.TABLE, key, Change.ABSENT),
+                        key)
                 .build();
         return deletedNames
                 .prepare(List.of(key))
@@ -193,6 +203,12 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     }
 
     private CompletionStage<CallBridge> alreadyThere(String key, Secret secret, boolean sameIsFine) {
+        if (gateways.exists(key)) {
+            return failed(
+                    ErrorCategory.CONFLICT,
+                    key + " is a component; choose another name, or run \"xmpp component convert " + key
+                            + " --to-callbridge\"");
+        }
         CallBridge existing = find(key);
         if (existing != null && sameIsFine && existing.secret().equals(secret)) {
             return CompletableFuture.completedFuture(existing);
@@ -206,7 +222,9 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
 
     private @Nullable CallBridge ownerOf(String streamId, byte[] digest) {
         CallBridge owner = null;
-        for (CallBridge bridge : list()) { // Test all secrets, so that timing does not reveal which one matched.
+        List<CallBridge> all = list();
+        gateways.list().forEach(gateway -> all.add(credentialsOf(gateway)));
+        for (CallBridge bridge : all) { // Test all secrets, so that timing does not reveal which one matched.
             if (MessageDigest.isEqual(handshake(streamId, bridge.secret()), digest)) {
                 owner = bridge;
             }
@@ -214,21 +232,42 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
         return owner;
     }
 
-    private static String invalidNameMessage(String name) {
+    private static CallBridge credentialsOf(Gateway gateway) {
+        return new CallBridge(gateway.name(), gateway.secret());
+    }
+
+    static <T> CompletionStage<T> missing(String name) {
+        return failed(
+                ErrorCategory.MISSING,
+                "there is no call bridge named \"" + shortened(name) + "\"; to see them, type: xmpp callbridge list");
+    }
+
+    static <T> CompletionStage<T> full() {
+        return failed(
+                ErrorCategory.CONFLICT,
+                "there are " + MAX_CALL_BRIDGES + " call bridges, which is the limit; delete one first");
+    }
+
+    /** Returns why a call bridge or a gateway cannot have this name, or null if it can. */
+    static @Nullable String nameProblem(String kind, String name) {
+        String key = name.toLowerCase(Locale.ROOT);
+        if (key.length() <= NAME_LIMIT && NAME.matcher(key).matches()) {
+            return null;
+        }
         int dot = name.indexOf('.');
         if (dot > 0) {
-            return "a call bridge's name has no domain part: \"" + shortened(name.substring(0, dot)) + "\", not \""
+            return "a " + kind + "'s name has no domain part: \"" + shortened(name.substring(0, dot)) + "\", not \""
                     + shortened(name) + "\"";
         }
-        return "\"" + shortened(name) + "\" cannot be a call bridge's name: use 1 to " + NAME_LIMIT
+        return "\"" + shortened(name) + "\" cannot be a " + kind + "'s name: use 1 to " + NAME_LIMIT
                 + " letters, digits, hyphens and underscores, with a letter or digit at both ends";
     }
 
-    private static byte[] encoded(Secret secret) {
+    static byte[] encoded(Secret secret) {
         return FORMAT.write(out -> out.write(secret.reveal().getBytes(StandardCharsets.UTF_8)));
     }
 
-    private static @Nullable Secret secret(Row row) {
+    static @Nullable Secret secret(Row row) {
         try {
             return FORMAT.read(row.value(), in -> Secret.of(new String(in.readAllBytes(), StandardCharsets.UTF_8)));
         } catch (UnreadableDataException unreadable) {
@@ -258,7 +297,7 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
         return HexFormat.of().parseHex(text);
     }
 
-    private static String shortened(String text) {
+    static String shortened(String text) {
         String visible = text.length() <= NAME_LIMIT ? text : text.substring(0, NAME_LIMIT) + "...";
         return visible.replaceAll("\\p{C}", "?");
     }

@@ -67,7 +67,8 @@ final class ReplicatedCallBridgeStoreTest {
         got(bridges.add("cb2"));
         CallBridge cb3 = got(bridges.add("cb3"));
         HandshakeResult verdict = bridges.check("cb1", STREAM, digest(STREAM, cb3.secret()));
-        assertEquals(new HandshakeResult.WrongSecret("cb1", cb1.fingerprint(), "cb3", cb3.fingerprint()), verdict);
+        assertEquals(
+                new HandshakeResult.WrongSecret("cb1", cb1.fingerprint(), "cb3", cb3.fingerprint(), false), verdict);
         assertTrue(
                 verdict.description()
                         .startsWith("cb1 presented a secret whose fingerprint " + cb3.fingerprint()
@@ -80,7 +81,7 @@ final class ReplicatedCallBridgeStoreTest {
     void reportsASecretThatMatchesNoCallBridge() throws Exception {
         CallBridge cb1 = got(bridges.add("cb1"));
         HandshakeResult verdict = bridges.check("cb1", STREAM, digest(STREAM, Secret.of("mistyped")));
-        assertEquals(new HandshakeResult.WrongSecret("cb1", cb1.fingerprint(), null, null), verdict);
+        assertEquals(new HandshakeResult.WrongSecret("cb1", cb1.fingerprint(), null, null, false), verdict);
         assertTrue(verdict.description().contains("no call bridge has"));
         assertShowsNoSecret(verdict);
     }

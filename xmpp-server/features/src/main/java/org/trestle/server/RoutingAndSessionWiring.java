@@ -139,6 +139,7 @@ final class RoutingAndSessionWiring {
     private final FailoverCoordinator failover;
     private final SessionBindingBackend clientHost;
     private final Sessions sessions;
+    private final ComponentNames names;
     private final Components components;
     private final StreamDrainer drainer;
     private final ComponentIqRequester requests;
@@ -162,7 +163,7 @@ final class RoutingAndSessionWiring {
         guests = new ExpiredGuestAccountCleaner(cluster, timers, dependencies.registry());
         guestSessions = new GuestSessionCounter(cluster, dependencies.accounts());
         unbinds = new PendingUnbinds(cluster::serving);
-        ComponentNames names = new ComponentNames(dependencies.callBridges(), domains);
+        names = new ComponentNames(dependencies.callBridges(), domains);
         connected = () -> names.connected(cluster.directory());
         DeliveryServices delivery = new DeliveryServices(
                 new CommitBatcher(timers, cluster.tables()::batch),
@@ -255,7 +256,14 @@ final class RoutingAndSessionWiring {
                 features,
                 new ResumeHandler(cluster, sessions, endpoints, history, failover.remoteResumption()),
                 dependencies.registry());
-        components = new Components(cluster, names, endpoints, unbinds, context, router.componentDelivery());
+        components = new Components(
+                cluster,
+                names,
+                endpoints,
+                unbinds,
+                context,
+                router.componentDelivery(),
+                features.privileges()::connected);
         drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newHandover(loops), replicator);
         domains.onRemoved(this::onDomainRemoved);
         serving = cluster.onServing(this::onServingChanged);
@@ -353,7 +361,9 @@ final class RoutingAndSessionWiring {
                 endpoints,
                 context,
                 router::isLocalDomain,
-                domain -> domains.test(domain) ? !features.isReserved(domain) : router.isFederatedService(domain),
+                domain -> domains.test(domain)
+                        ? !features.isReserved(domain)
+                        : router.isFederatedService(domain) || names.isFederated(domain),
                 domains,
                 drainer::acceptsComponents,
                 gateway -> federation = gateway,
@@ -393,8 +403,9 @@ final class RoutingAndSessionWiring {
     }
 
     /** Returns the components whose active connection is on this node. */
-    List<DomainJid> activeLocalComponents() {
+    List<DomainJid> activeLocalCallBridges() {
         return connected.get().stream()
+                .filter(names::isCallBridge)
                 .filter(domain -> {
                     ComponentConnectionEntry active = directory.active(domain);
                     return active != null && active.node().equals(cluster.self());

@@ -304,9 +304,9 @@ public final class XmppServer {
         return core.online();
     }
 
-    /** Returns the components whose active connection is on this node. Thread-safe. */
+    /** Returns the call bridges whose active connection is on this node. Thread-safe. */
     public List<DomainJid> callBridges() {
-        return core.activeLocalComponents();
+        return core.activeLocalCallBridges();
     }
 
     /**

@@ -39,8 +39,8 @@ final class ComponentIqRequesterTest {
         Peer other = cluster.node(0).component("cb2");
         assertEquals(
                 List.of(CB1, DomainJid.of("cb2.trestle.test")),
-                cluster.node(0).core.activeLocalComponents());
-        assertEquals(List.of(), cluster.node(1).core.activeLocalComponents());
+                cluster.node(0).core.activeLocalCallBridges());
+        assertEquals(List.of(), cluster.node(1).core.activeLocalCallBridges());
         CompletableFuture<Iq> answer =
                 cluster.node(0).core.requests().ask(CB1, QUESTION).toCompletableFuture();
         Iq asked = (Iq) bridge.expect();

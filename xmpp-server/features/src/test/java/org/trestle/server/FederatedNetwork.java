@@ -133,7 +133,7 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
 
     @Override
     public CompletionStage<List<Target>> targets(String domain) {
-        Site site = sites.get(domain.replaceFirst("^(conference|pubsub)\\.", ""));
+        Site site = sites.get(domain.replaceFirst("^(conference|pubsub|sms)\\.", ""));
         return CompletableFuture.completedFuture(
                 site == null
                         ? List.of(new Target(domain, 5269, false))

@@ -9,6 +9,7 @@ import org.trestle.feature.contact.ContactCapability;
 import org.trestle.feature.devices.DevicesCapability;
 import org.trestle.feature.edge.admin.EdgeCapability;
 import org.trestle.feature.federation.admin.FederationCapability;
+import org.trestle.feature.gateway.GatewayCapability;
 import org.trestle.feature.groups.GroupsCapability;
 import org.trestle.feature.jitsi.admin.JitsiCapability;
 import org.trestle.feature.ldap.LdapCapability;
@@ -23,6 +24,7 @@ import org.trestle.feature.upload.UploadCapability;
  */
 public final class TestCapabilities {
     public static final List<Capability> ALL = List.of(
+            GatewayCapability.DECLARATION,
             DevicesCapability.declaration(PushCapability::devices),
             GroupsCapability.DECLARATION,
             RegistrationCapability.DECLARATION,

@@ -6,6 +6,7 @@ import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.callbridge.Gateway;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.runtime.console.CompletionSuggester;
@@ -45,6 +46,12 @@ public record TabCompletionValueProvider(
     private List<String> names(ConsoleCommand<?> command) {
         if (command.words().startsWith("user ")) {
             return operators.list().stream().map(Operator::name).toList();
+        }
+        if (command.words().equals("xmpp component convert")) {
+            return callBridges.componentNames();
+        }
+        if (command.words().startsWith("xmpp component ")) {
+            return callBridges.gateways().list().stream().map(Gateway::name).toList();
         }
         return command.words().contains(" callbridge")
                 ? callBridges.list().stream().map(CallBridge::name).toList()

@@ -4,7 +4,11 @@ import java.nio.ByteBuffer;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.Row;
+import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.FederationGateway;
+import org.trestle.xmpp.endpoint.ForwardedSource;
 
 /**
  * The replicated table that prevents duplicates in archives. For each sending session, it holds the sequence number of
@@ -23,6 +27,8 @@ public final class ArchiveDeduplicationTable {
     public static final char ACCOUNTS = 'a';
     public static final char ROOMS = 'r';
 
+    private static final char FIRST_COPY = 'A';
+    private static final int COPY_CHANNELS = 26;
     private static final String STREAM_PREFIX = "/s";
 
     private ArchiveDeduplicationTable() {}
@@ -39,6 +45,21 @@ public final class ArchiveDeduplicationTable {
     /** Like {@link #requireNew}, for a message on a resumable stream from another server. */
     public static void requireNewOnStream(Change.Builder change, String stream, int number) {
         requireNew(change, STREAM_PREFIX + stream, number);
+    }
+
+    /**
+     * Like {@link #requireNew}, for a copy that a room forwards for a client. All copies have the sequence number of the
+     * client's stanza, so each has a channel of its own.
+     */
+    public static void requireNewCopy(Change.Builder change, ForwardedSource copy) {
+        Endpoint sender = copy.sender();
+        if (sender.address() instanceof FullJid
+                && sender.isResumable()
+                && copy.index() < COPY_CHANNELS
+                && !FederationGateway.isRemoteSession(sender.id())) {
+            requireNew(
+                    change, sender.address(), sender.id(), (char) (FIRST_COPY + copy.index()), copy.sequenceNumber());
+        }
     }
 
     private static void requireNew(Change.Builder change, String key, int number) {

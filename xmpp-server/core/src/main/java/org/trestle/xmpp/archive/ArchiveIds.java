@@ -4,7 +4,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.Base64;
+import java.util.List;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.stanza.ElementFilter;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.xml.XmlWriter;
@@ -52,5 +54,15 @@ public final class ArchiveIds {
                 .array();
         return new Message(
                 message.type(), message.to(), message.from(), message.id(), message.lang(), Payload.of(content));
+    }
+
+    /** Returns the message without the stanza IDs of {@code owner}. */
+    public static Message unstamped(Message message, BareJid owner) {
+        Payload content = new ElementFilter(
+                        List.of("stanza-id"),
+                        element -> element.namespace().equals("urn:xmpp:sid:0")
+                                && owner.toString().equals(element.attribute("by")))
+                .removeFrom(message.content());
+        return new Message(message.type(), message.to(), message.from(), message.id(), message.lang(), content);
     }
 }

@@ -12,6 +12,7 @@ import org.trestle.protocol.xml.Namespaces;
 /** Decides by its type and content whether a message belongs in an archive (XEP-0313 6.1.1, XEP-0334). */
 public final class ArchiveRules {
     private static final String HINTS = "urn:xmpp:hints";
+    private static final String MUC_USER = "http://jabber.org/protocol/muc#user";
 
     private static final ElementFilter HINT_NAMES = new ElementFilter(
             List.of("no-store", "no-permanent-store"),
@@ -57,6 +58,7 @@ public final class ArchiveRules {
     private static boolean isContent(Element child) {
         return switch (child.namespace()) {
             case HINTS -> child.name().equals("store");
+            case MUC_USER -> child.child("invite", MUC_USER) != null;
             case "urn:xmpp:receipts" -> child.name().equals("received");
             case "urn:xmpp:chat-markers:0" -> !child.name().equals("markable");
             default -> CONTENT.contains(child.namespace()) || JingleMessageDetector.isNamespace(child.namespace());

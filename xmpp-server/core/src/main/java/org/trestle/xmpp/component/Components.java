@@ -6,6 +6,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +45,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private final PendingUnbinds unbinds;
     private final EndpointContext context;
     private final ComponentDelivery delivery;
+    private final Consumer<Endpoint> onConnected;
     private final ListenerRegistration directorySubscription;
     private final ListenerRegistration revocationSubscription;
     private final SecureRandom random = new SecureRandom();
@@ -56,7 +58,9 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             Endpoints endpoints,
             PendingUnbinds unbinds,
             EndpointContext context,
-            ComponentDelivery delivery) {
+            ComponentDelivery delivery,
+            Consumer<Endpoint> onConnected) {
+        this.onConnected = onConnected;
         this.cluster = cluster;
         this.names = names;
         this.endpoints = endpoints;
@@ -163,6 +167,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                     "component={} peer={} connected",
                     connection.address(),
                     connection.stream().peer());
+            onConnected.accept(connection);
             return new ComponentHandshakeResult.Accepted(connection);
         }
         connection.closed();

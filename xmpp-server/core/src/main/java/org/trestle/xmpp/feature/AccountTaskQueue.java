@@ -8,7 +8,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.trestle.cluster.budget.BoundedExecutors;
-import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
 
 /** Runs the asynchronous operations of each account one at a time, in the order of their arrival on this node. Thread-safe. */
 public final class AccountTaskQueue {
@@ -17,12 +17,12 @@ public final class AccountTaskQueue {
 
     private final Map<Object, CompletableFuture<?>> last = new ConcurrentHashMap<>();
 
-    public <T> CompletionStage<T> submit(BareJid account, Supplier<CompletionStage<T>> work) {
+    public <T> CompletionStage<T> submit(Jid account, Supplier<CompletionStage<T>> work) {
         return submit(account, STARTER, work);
     }
 
     /**
-     * Like {@link #submit(BareJid, Supplier)}, but the operations may have any key. An operation that must wait
+     * Like {@link #submit(Jid, Supplier)}, but the operations may have any key. An operation that must wait
      * for an earlier one is started on {@code executor}.
      */
     public <T> CompletionStage<T> submit(Object account, Executor executor, Supplier<CompletionStage<T>> work) {

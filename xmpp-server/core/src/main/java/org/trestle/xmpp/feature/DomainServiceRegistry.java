@@ -32,6 +32,11 @@ final class DomainServiceRegistry implements ServiceDomainStanzaHandler {
     }
 
     @Override
+    public boolean archivesPrivateMessages(String domain) {
+        return serves(domain) && of(domain).archivesPrivateMessages(domain);
+    }
+
+    @Override
     public boolean federates(String domain) {
         return of(domain).federates(domain);
     }

@@ -174,6 +174,9 @@ public interface FeatureContext {
     /** Returns the object through which features access the message archives and the offline messages of accounts. */
     MessageStorageHooks storedMessages();
 
+    /** Returns the object through which features serve privileged gateways. */
+    PrivilegeHooks privileges();
+
     /**
      * Returns whether the account belongs to a program that calls depend on, such as the Jitsi focus; see
      * {@link #markEssential}. Thread-safe.

@@ -25,6 +25,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.route.LocalStanzaHandler;
@@ -61,6 +62,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     private final List<UndeliverableMessageHandler> unreceived = new ArrayList<>();
     private final DomainServiceRegistry services = new DomainServiceRegistry();
     private final MessageStorageHooks storedMessages = new MessageStorageHooks();
+    private final PrivilegeHooks privileges = new PrivilegeHooks();
     private final List<AdHocCommand> commands = new ArrayList<>();
     private Function<BareJid, Element> rosters =
             account -> Element.of("query", "jabber:iq:roster").build();
@@ -375,6 +377,16 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     @Override
     public MessageStorageHooks storedMessages() {
         return storedMessages;
+    }
+
+    @Override
+    public PrivilegeHooks privileges() {
+        return privileges;
+    }
+
+    @Override
+    public boolean serverMessage(Message message, Endpoint sender) {
+        return privileges.handle(message, sender);
     }
 
     @Override

@@ -73,6 +73,10 @@ public record FeatureServices(
                 : null;
     }
 
+    public ComponentNames componentNames() {
+        return new ComponentNames(callBridges, domains);
+    }
+
     /** Returns the principal to which the requests of this address are charged. */
     public Principal principalOf(Jid address) {
         Endpoint session = localSession(address);
@@ -85,10 +89,6 @@ public record FeatureServices(
      */
     public JidPriorityClassifier priorities() {
         return new JidPriorityClassifier(
-                accounts,
-                domains,
-                new ComponentNames(callBridges, domains)::isComponent,
-                account -> false,
-                guest -> null);
+                accounts, domains, componentNames()::isComponent, account -> false, guest -> null);
     }
 }

@@ -5,6 +5,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaErrorException;
 
 /**
@@ -25,9 +26,13 @@ public interface FileTransferEndpoints {
 
         long maxFileBytes();
 
-        /** Reserves space for a file that is no larger than {@link #maxFileBytes}. The slot ends with the credential. */
+        /**
+         * Reserves space for a file that is no larger than {@link #maxFileBytes}. The slot ends with the credential.
+         *
+         * @param owner the bare JID of an account, or the domain of a gateway
+         */
         CompletionStage<Slot> reserve(
-                BareJid account, LoginCredential credential, String filename, long size, @Nullable String contentType);
+                Jid owner, LoginCredential credential, String filename, long size, @Nullable String contentType);
     }
 
     /** The SOCKS5 proxy. */

@@ -22,6 +22,11 @@ record GuardedService(ServiceDomainStanzaHandler service, HandlerPolicy policy, 
     }
 
     @Override
+    public boolean archivesPrivateMessages(String domain) {
+        return service.archivesPrivateMessages(domain);
+    }
+
+    @Override
     public boolean federates(String domain) {
         return policy.access().admits(PrincipalClass.REMOTE) && service.federates(domain);
     }

@@ -8,7 +8,6 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.RequestCost;
-import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
@@ -23,7 +22,8 @@ import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
 
 /**
  * A service that answers IQ requests at a fixed subdomain of each local domain, such as {@code upload.example.com}.
- * Anyone may send it service discovery requests; all other requests are accepted only from registered local accounts.
+ * Anyone may send it service discovery requests; all other requests are accepted only from registered local accounts,
+ * and optionally from gateways.
  */
 public final class SubdomainService implements ServiceDomainStanzaHandler {
     private static final String ITEMS = "http://jabber.org/protocol/disco#items";
@@ -31,18 +31,21 @@ public final class SubdomainService implements ServiceDomainStanzaHandler {
     private final FeatureContext context;
     private final String prefix;
     private final String namespace;
+    private final boolean servesGateways;
     private final Supplier<@Nullable DiscoInfo> description;
-    private final BiConsumer<IqRequest, BareJid> handler;
+    private final BiConsumer<IqRequest, Jid> handler;
 
     private SubdomainService(
             FeatureContext context,
             String label,
             String namespace,
+            boolean servesGateways,
             Supplier<@Nullable DiscoInfo> description,
-            BiConsumer<IqRequest, BareJid> handler) {
+            BiConsumer<IqRequest, Jid> handler) {
         this.context = context;
         this.prefix = label + ".";
         this.namespace = namespace;
+        this.servesGateways = servesGateways;
         this.description = description;
         this.handler = handler;
     }
@@ -52,15 +55,18 @@ public final class SubdomainService implements ServiceDomainStanzaHandler {
      * of that local domain.
      *
      * @param description returns the service's disco#info, or null while the service is not offered
-     * @param handler receives each request in {@code namespace}, together with the sender's account
+     * @param handler receives each request in {@code namespace}, together with the sender's bare JID or the gateway's
+     *     domain
      */
     public static void install(
             FeatureContext context,
             String label,
             String namespace,
+            boolean servesGateways,
             Supplier<@Nullable DiscoInfo> description,
-            BiConsumer<IqRequest, BareJid> handler) {
-        SubdomainService service = new SubdomainService(context, label, namespace, description, handler);
+            BiConsumer<IqRequest, Jid> handler) {
+        SubdomainService service =
+                new SubdomainService(context, label, namespace, servesGateways, description, handler);
         context.serve(label, AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE), service);
         context.discovery().items(service::items);
     }
@@ -104,6 +110,7 @@ public final class SubdomainService implements ServiceDomainStanzaHandler {
 
     private void dispatch(IqRequest request, DiscoInfo info) {
         Element query = request.element();
+        Jid from = request.iq().from();
         boolean get = request.iq().type() == Iq.Type.GET;
         if (get && (query.is("query", DiscoInfo.INFO) || query.is("query", ITEMS))) {
             String node = query.attribute("node");
@@ -115,9 +122,13 @@ public final class SubdomainService implements ServiceDomainStanzaHandler {
             }
         } else if (!query.namespace().equals(namespace)) {
             request.refuse(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
-        } else if (request.iq().from() instanceof FullJid sender
+        } else if (from instanceof FullJid sender
                 && isRegistered(sender.bareJid().toString())) {
             handler.accept(request, sender.bareJid());
+        } else if (servesGateways
+                && from != null
+                && context.services().componentNames().isGateway(from.domain())) {
+            handler.accept(request, DomainJid.of(from.domain()));
         } else {
             request.refuse(StanzaError.of(
                     StanzaError.Condition.FORBIDDEN, "only the registered users of this server may use this service"));

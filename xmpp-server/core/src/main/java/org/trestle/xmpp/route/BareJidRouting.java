@@ -140,7 +140,7 @@ final class BareJidRouting {
         Message message = hooks.stampedForStorage(unmarked, account, envelope);
         if (services.undeliverable(message, account, envelope.source())) {
             meters.count(RouteOutcome.SERVED);
-            carbons.received(account, message, envelope, binding -> false);
+            carbons.received(account, hooks.hasArchive(account) ? unmarked : message, envelope, binding -> false);
         } else {
             bounces.bounce(message, StanzaBouncer.SERVICE_UNAVAILABLE);
         }

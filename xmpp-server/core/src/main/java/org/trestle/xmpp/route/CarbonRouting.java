@@ -34,11 +34,11 @@ final class CarbonRouting {
      * Sends carbon copies of a message to the sender's other resources. A message to the sender's own account is
      * skipped here, because {@link #received} copies it.
      */
-    void sent(FullJid sender, Message message, Envelope envelope) {
+    void sent(Jid sender, Message message, Envelope envelope) {
         Jid to = message.to();
-        if (to != null && !to.bare().equals(sender.bareJid())) {
+        if (to != null && sender.bare() instanceof BareJid account && !to.bare().equals(account)) {
             copy(
-                    sender.bareJid(),
+                    account,
                     message,
                     envelope,
                     RouteHooks.Direction.SENT,

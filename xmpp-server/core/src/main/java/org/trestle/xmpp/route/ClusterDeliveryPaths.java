@@ -12,12 +12,14 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.archive.ArchiveRules;
 import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.endpoint.order.StanzaPath;
@@ -71,10 +73,25 @@ final class ClusterDeliveryPaths implements DeliveryPaths {
             return StanzaPath.CHANGE;
         }
         return switch (domains.of(to.domain())) {
-            case SERVICE -> services.domains().pathOf(stanza, to);
+            case SERVICE ->
+                isArchivedPrivateMessage(stanza, to)
+                        ? StanzaPath.CHANGE
+                        : services.domains().pathOf(stanza, to);
             case ACCOUNTS -> pathToAccounts(stanza, to, from, sender);
             case COMPONENT, ANOTHER_SERVER -> StanzaPath.DIRECT;
         };
+    }
+
+    /** Returns whether the occupant of a room may get this stanza from the log, although others get it over the bus. */
+    private boolean isArchivedPrivateMessage(Stanza stanza, Jid to) {
+        MessageArchiver archiver = hooks.archiver();
+        return archiver != null
+                && to instanceof FullJid
+                && stanza instanceof Message message
+                && services.domains().archivesPrivateMessages(to.domain())
+                && ArchiveRules.isArchivable(message)
+                && realAddresses.apply(to).stream()
+                        .anyMatch(each -> each.bare() instanceof BareJid account && archiver.hasArchive(account));
     }
 
     private StanzaPath pathToAccounts(Stanza stanza, Jid to, Jid from, Priority sender) {

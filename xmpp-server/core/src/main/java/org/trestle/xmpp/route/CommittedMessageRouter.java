@@ -37,11 +37,13 @@ final class CommittedMessageRouter {
     boolean route(CommittedMessage logged) {
         BareJid recipient = logged.recipient();
         boolean received = recipient == null || routeToRecipient(logged, recipient);
+        Jid from = logged.message().from();
         if (logged.hasSentCarbons()
-                && logged.message().from() instanceof FullJid sender
-                && !sender.bareJid().equals(recipient)) {
-            List<Binding> bindings = directory.bindings(sender.bareJid().toString());
-            copy(logged, sender.bareJid(), bindings, RouteHooks.Direction.SENT, binding -> false);
+                && from != null
+                && from.bare() instanceof BareJid sender
+                && !sender.equals(recipient)) {
+            List<Binding> bindings = directory.bindings(sender.toString());
+            copy(logged, sender, bindings, RouteHooks.Direction.SENT, binding -> false);
         }
         return received;
     }

@@ -5,6 +5,7 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaSource;
 
 /**
@@ -19,6 +20,9 @@ public interface LocalStanzaHandler {
 
     /** Handles an IQ addressed to a local domain (RFC 6121 8.3, RFC 6120 10.5.2). */
     void server(Iq iq, @Nullable StanzaSource requester);
+
+    /** Handles a message addressed to a local domain. Returns false if no feature handles it. */
+    boolean serverMessage(Message message, Endpoint sender);
 
     /** Handles an IQ addressed to a bare JID, on behalf of that account (RFC 6121 8.5.2.1.3). */
     void account(Iq iq, BareJid account, @Nullable StanzaSource requester);

@@ -4,7 +4,9 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ForwardedSource;
 
 /** The routing stage that archives messages (XEP-0313). It runs on the sender's event loop, after the filters. */
 public interface MessageArchiver {
@@ -36,6 +38,14 @@ public interface MessageArchiver {
      * set.
      */
     boolean isArchivedByRecipient(Message message, Jid from, Priority sender);
+
+    /**
+     * Submits a private message or an invitation that a room forwards to its recipient's archive. Returns true if the
+     * archiver delivers the message, and false if the recipient does not archive it.
+     *
+     * @throws StanzaErrorException if the store refuses the message
+     */
+    boolean archiveForwarded(Message message, Jid originator, ForwardedSource source) throws StanzaErrorException;
 
     /** Returns whether the account has an archive. Its clients then expect every stanza ID to be in that archive. */
     boolean hasArchive(BareJid account);

@@ -211,10 +211,12 @@ public final class RouteHooks {
      */
     Message stamped(Message message, BareJid account) {
         Stamper hook = stamp;
+        return hook == null || hasArchive(account) ? message : hook.stamped(message, account);
+    }
+
+    boolean hasArchive(BareJid account) {
         MessageArchiver archives = archiver;
-        return hook == null || (archives != null && archives.hasArchive(account))
-                ? message
-                : hook.stamped(message, account);
+        return archives != null && archives.hasArchive(account);
     }
 
     /**

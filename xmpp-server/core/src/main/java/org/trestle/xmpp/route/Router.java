@@ -19,6 +19,7 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.endpoint.OriginatorSource;
@@ -237,7 +238,7 @@ public final class Router implements StanzaRouter {
             if (opensLink) {
                 route(stanza, new OriginatorSource(dependencies.priorities().principal(originator)));
             } else if (source instanceof ForwardedSource forwarded) {
-                forward(new Envelope(stanza, null, 0, forwarded.sequenceId(), forwarded.sequenceNumber()));
+                return forward(stanza, originator, forwarded);
             } else {
                 route(stanza, source);
             }
@@ -247,13 +248,26 @@ public final class Router implements StanzaRouter {
         return refusal.error();
     }
 
-    private void forward(Envelope envelope) {
-        RouteHooks.Refusal refusal = hooks.applyFilters(envelope.stanza(), null);
-        if (refusal == null) {
-            dispatch(envelope, null);
-        } else {
-            refused(envelope, refusal);
+    private @Nullable StanzaError forward(Stanza stanza, Jid originator, ForwardedSource source) {
+        Envelope envelope = new Envelope(stanza, null, 0, source.sequenceId(), source.sequenceNumber());
+        RouteHooks.Refusal refusal = hooks.applyFilters(stanza, null);
+        MessageArchiver archiver = hooks.archiver();
+        try {
+            if (refusal != null) {
+                refused(envelope, refusal);
+            } else if (archiver == null
+                    || !(stanza instanceof Message message && isArchivedService(message.from()))
+                    || !archiver.archiveForwarded(message, originator, source)) {
+                dispatch(envelope, null);
+            }
+            return null;
+        } catch (StanzaErrorException notArchived) {
+            return notArchived.error();
         }
+    }
+
+    private boolean isArchivedService(@Nullable Jid address) {
+        return address != null && services.domains().archivesPrivateMessages(address.domain());
     }
 
     @Override
@@ -285,7 +299,9 @@ public final class Router implements StanzaRouter {
             stamped = hooks.sanitized(message, account);
         }
         MessageArchiver archiver = hooks.archiver();
-        Takeover takeover = archiver != null && source instanceof Endpoint sender
+        Takeover takeover = archiver != null
+                        && source instanceof Endpoint sender
+                        && (kind != DomainKind.SERVICE || (to instanceof FullJid && isArchivedService(to)))
                 ? archiver.archive(stamped, sender, kind)
                 : Takeover.NONE;
         if (takeover == Takeover.ALL) {
@@ -298,6 +314,12 @@ public final class Router implements StanzaRouter {
         dispatch(kind, to, envelope, null);
         if (takeover == Takeover.NONE && source instanceof ClientSession session) {
             carbons.sent(session.address(), message, envelope);
+        } else if (takeover == Takeover.NONE
+                && source instanceof Endpoint
+                && message.from() instanceof BareJid user
+                && dependencies.domains().test(user.domain())) {
+            // A privileged gateway has sent the message in this user's name (XEP-0356).
+            carbons.sent(user, message, envelope);
         }
     }
 
@@ -402,6 +424,10 @@ public final class Router implements StanzaRouter {
         if (stanza instanceof Iq iq && (to.resource() == null || !iq.isRequest())) {
             meters.count(RouteOutcome.SERVED);
             services.server(iq, envelope.source());
+        } else if (stanza instanceof Message message
+                && envelope.source() instanceof Endpoint sender
+                && services.serverMessage(message, sender)) {
+            meters.count(RouteOutcome.SERVED);
         } else if (stanza instanceof Presence) {
             meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
         } else {

@@ -29,6 +29,11 @@ public interface ServiceDomainStanzaHandler {
         return false;
     }
 
+    /** Returns whether users' archives hold the private messages and invitations that pass through this domain. */
+    default boolean archivesPrivateMessages(String domain) {
+        return false;
+    }
+
     /**
      * Handles a stanza for one of the service's domains, on the sender's event loop. {@code source} is null for the
      * server's own stanzas.

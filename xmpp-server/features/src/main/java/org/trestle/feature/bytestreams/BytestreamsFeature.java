@@ -47,8 +47,10 @@ public final class BytestreamsFeature implements Feature {
                 context,
                 "proxy",
                 NAMESPACE,
+                false,
                 () -> files.bytestreams() == null ? null : DESCRIPTION,
-                (request, account) -> {
+                (request, owner) -> {
+                    BareJid account = (BareJid) owner;
                     FileTransferEndpoints.Bytestreams proxy = files.bytestreams();
                     Jid sender = request.iq().from();
                     if (proxy == null || sender == null || !request.element().is("query", NAMESPACE)) {

@@ -319,7 +319,7 @@ final class CallBridgeRequestHandler {
      * is not a call bridge, or if the handler finds it malformed.
      */
     private void fromBridge(IqRequest request, Consumer<String> handler) {
-        if (!(request.iq().from() instanceof DomainJid from) || !components.isComponent(from.domain())) {
+        if (!(request.iq().from() instanceof DomainJid from) || !components.isCallBridge(from.domain())) {
             request.refuse(StanzaError.of(Condition.FORBIDDEN, "only a call bridge may send this request"));
             return;
         }

@@ -2,6 +2,7 @@ package org.trestle.feature.disco;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
@@ -14,6 +15,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
+import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.feature.AccountDiscoNodeProvider;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
@@ -49,7 +51,7 @@ public final class DiscoFeature implements Feature {
         context.discovery()
                 .identity(
                         new DiscoInfo.Identity("server", "im", context.product().name()));
-        context.discovery().items(domain -> components(context));
+        context.discovery().items(domain -> components(context, false));
         context.iq(
                 Iq.Type.GET,
                 "query",
@@ -102,8 +104,10 @@ public final class DiscoFeature implements Feature {
         }
     }
 
-    private static List<DiscoInfo.Item> components(FeatureContext context) {
+    private static List<DiscoInfo.Item> components(FeatureContext context, boolean gateways) {
+        ComponentNames names = context.services().componentNames();
         return context.components().get().stream()
+                .filter(domain -> names.isGateway(domain) == gateways)
                 .map(domain -> new DiscoInfo.Item(domain, null, null))
                 .toList();
     }
@@ -123,13 +127,19 @@ public final class DiscoFeature implements Feature {
         String node = node(request);
         Jid to = request.iq().to();
         List<DiscoInfo.Item> items = node == null
-                ? context.discovery().serverItems(to == null ? "" : to.domain())
+                ? itemsOf(context, to == null ? "" : to.domain())
                 : context.discovery().<List<DiscoInfo.Item>>ask(nodes -> nodes.items(node, request));
         if (items == null) {
             request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND));
         } else {
             answer(request, node, items);
         }
+    }
+
+    /** Lists the gateways last, because clients use the first service that offers rooms or uploads. */
+    private static List<DiscoInfo.Item> itemsOf(FeatureContext context, String domain) {
+        return Stream.concat(context.discovery().serverItems(domain).stream(), components(context, true).stream())
+                .toList();
     }
 
     private static void accountInfo(FeatureContext context, IqRequest request) {

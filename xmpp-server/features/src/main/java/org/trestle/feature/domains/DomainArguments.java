@@ -5,7 +5,6 @@ import java.util.Locale;
 import java.util.Set;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.admin.settings.HostedDomain;
-import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.error.ErrorCategory;
@@ -43,14 +42,15 @@ public final class DomainArguments {
      */
     public static void checkNotCallBridgeAddress(
             CallBridges callBridges, ClusterWideSettingsStore settings, String domain) throws ConsoleException {
-        for (CallBridge bridge : callBridges.list()) {
+        for (String name : callBridges.componentNames()) {
             for (HostedDomain served : settings.domains()) {
-                if (domain.equals(bridge.name() + "." + served.name())) {
+                if (domain.equals(name + "." + served.name())) {
+                    boolean gateway = callBridges.gateways().exists(name);
                     throw new ConsoleException(
                             ErrorCategory.CONFLICT,
-                            domain + " is the address of the call bridge " + bridge.name()
-                                    + "; choose another domain, or run \"xmpp callbridge del " + bridge.name()
-                                    + "\" first");
+                            domain + " is the address of the " + (gateway ? "component " : "call bridge ") + name
+                                    + "; choose another domain, or run \"xmpp " + (gateway ? "component" : "callbridge")
+                                    + " del " + name + "\" first");
                 }
             }
         }

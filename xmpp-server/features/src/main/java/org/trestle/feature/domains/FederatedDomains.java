@@ -1,20 +1,24 @@
 package org.trestle.feature.domains;
 
+import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
+import org.trestle.auth.callbridge.Gateway;
+import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.federation.policy.FederationMode;
 import org.trestle.feature.federation.policy.FederationStore;
 import org.trestle.feature.jitsi.JitsiInstallation;
 import org.trestle.feature.jitsi.JitsiInstallations;
 import org.trestle.feature.muc.store.MucServiceDomains;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** Lists the local domains that need DNS records and certificates for other servers. */
 public final class FederatedDomains {
     private FederatedDomains() {}
 
     /**
-     * Returns the account domains followed by the domains of their MUC services, or an empty list while federation is
+     * Returns the account domains followed by the domains of their MUC services and federated gateways, or an empty list while federation is
      * off.
      */
     public static List<String> of(Tables tables, List<String> accountDomains) {
@@ -27,7 +31,15 @@ public final class FederatedDomains {
                 .filter(domain -> jitsi.stream()
                         .noneMatch(each -> domain.equals(each.serviceAccountDomain()) || domain.equals(each.guests())))
                 .toList();
-        return Stream.concat(own.stream(), MucServiceDomains.all(tables, own).stream())
+        // A gateway may connect below any local domain, but its address is the one below the primary domain.
+        List<String> gateways = Stream.ofNullable(ClusterWideSetting.DOMAIN.get(tables))
+                .filter(own::contains)
+                .flatMap(domain -> GatewayStore.list(tables).stream()
+                        .filter(Gateway::federated)
+                        .map(each -> each.name() + "." + domain))
+                .toList();
+        return Stream.of(own, MucServiceDomains.all(tables, own), gateways)
+                .<String>flatMap(Collection::stream)
                 .filter(domain -> jitsi.stream().noneMatch(each -> domain.equals(each.rooms())))
                 .distinct()
                 .toList();

@@ -14,6 +14,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveIdentifier;
@@ -23,6 +24,7 @@ import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.archive.ArchivePayload;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.endpoint.batch.CommitBatcher;
 import org.trestle.xmpp.feature.ArchivedOfflineMessageSink;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -43,6 +45,7 @@ final class AccountArchiveStore implements AutoCloseable {
     private final Tables tables;
     private final BackgroundTaskHealth cleanup;
     private final EndedSenderCleaner endedSenders;
+    private final DeviceCopyIds copyIds;
     private final long submitter = new SecureRandom().nextLong();
 
     /**
@@ -56,6 +59,7 @@ final class AccountArchiveStore implements AutoCloseable {
         this.storedMessages = storedMessages;
         this.tables = services.cluster().tables();
         this.cleanup = new BackgroundTaskHealth("archive-senders", services.registry());
+        this.copyIds = new DeviceCopyIds(services.timers());
         this.endedSenders = new EndedSenderCleaner(services.cluster(), services.timers(), cleanup);
     }
 
@@ -69,6 +73,7 @@ final class AccountArchiveStore implements AutoCloseable {
      *
      * @param author the sender's account, or null if the sender does not archive the message
      * @param recipient the recipient's account, or null if the recipient does not archive the message
+     * @param forwarded describes the original stanza if a room has forwarded the message, and is null otherwise
      * @param onFailure runs on that loop if the commit fails, before the returned future completes
      * @return a future that completes normally on that loop when the commit has succeeded or failed
      * @throws StoreException if the store refuses the message
@@ -78,25 +83,40 @@ final class AccountArchiveStore implements AutoCloseable {
             Endpoint sender,
             @Nullable BareJid author,
             @Nullable BareJid recipient,
+            @Nullable ForwardedSource forwarded,
             Consumer<Throwable> onFailure) {
         Change.Builder change = Change.of();
-        String offlineId = null;
+        boolean fromClient = sender instanceof ClientSession && forwarded == null;
+        String recipientId = recipient == null || fromClient ? null : idOfCopy(message);
         Runnable release = null;
         ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
         if (recipient != null && copies != null && !hasSessionFor(message, recipient)) {
-            String id = ArchiveIds.generate(services.timers().now().toEpochMilli());
+            String id = recipientId != null
+                    ? recipientId
+                    : ArchiveIds.generate(services.timers().now().toEpochMilli());
             release = copies.addTo(change, recipient, ArchiveIds.stamped(message, recipient, id));
-            offlineId = release == null ? null : id;
+            recipientId = release == null ? recipientId : id;
         }
         try {
-            write(message, sender, author, recipient, offlineId).addTo(change);
+            ArchivedMessageRoutingInfo notice = new ArchivedMessageRoutingInfo(
+                    submitter,
+                    sender.priority(),
+                    recipient != null,
+                    author != null,
+                    fromClient || author != null,
+                    release != null);
+            write(message, notice, author, recipient, recipientId)
+                    .sentBy(sender.principal())
+                    .addTo(change);
         } catch (StoreException refused) {
             if (release != null) {
                 release.run();
             }
             throw refused;
         }
-        if (sender instanceof ClientSession session && session.isResumable()) {
+        if (forwarded != null) {
+            ArchiveDeduplicationTable.requireNewCopy(change, forwarded);
+        } else if (sender instanceof ClientSession session && session.isResumable()) {
             ArchiveDeduplicationTable.requireNew(
                     change,
                     session.address(),
@@ -117,6 +137,18 @@ final class AccountArchiveStore implements AutoCloseable {
                 });
     }
 
+    /** Returns the archive ID of a message that may be one of several copies for an account's devices, and otherwise null. */
+    private @Nullable String idOfCopy(Message message) {
+        return message.to() instanceof FullJid to
+                        && services.cluster()
+                                        .directory()
+                                        .bindings(to.bareJid().toString())
+                                        .size()
+                                > 1
+                ? copyIds.idOf(message, to)
+                : null;
+    }
+
     private boolean hasSessionFor(Message message, BareJid account) {
         return RouteHooks.hasRecipient(message, services.cluster().directory().bindings(account.toString()));
     }
@@ -124,33 +156,25 @@ final class AccountArchiveStore implements AutoCloseable {
     /**
      * Builds the store operations that archive a message for its sender and its recipient.
      *
-     * @param offlineId the archive ID that the message's offline copy already carries. The recipient's archive must
-     *     store the message under the same ID. If null, the store chooses the ID.
+     * @param recipientId the ID under which the recipient's archive must store the message, because an offline copy or a
+     *     copy for another device carries it too. If null, the store chooses the ID.
      */
     private StoreWrite write(
             Message message,
-            Endpoint sender,
+            ArchivedMessageRoutingInfo notice,
             @Nullable BareJid author,
             @Nullable BareJid recipient,
-            @Nullable String offlineId) {
-        ArchivedMessageRoutingInfo notice = new ArchivedMessageRoutingInfo(
-                submitter,
-                sender.priority(),
-                recipient != null,
-                author != null,
-                sender instanceof ClientSession,
-                offlineId != null);
+            @Nullable String recipientId) {
         StoreWrite write = services.store().write().notice(ArchivedMessageRoutingInfo.TOPIC, notice.encode());
-        write.sentBy(sender.principal());
         byte[] payload = ArchivePayload.encode(message);
         List<ArchiveEntry> entries = new ArrayList<>(2);
         if (recipient != null) {
             ArchiveEntry entry = new ArchiveEntry(
                     ArchiveIdentifier.messagesOf(recipient.toString()), String.valueOf(message.from()));
-            if (offlineId == null) {
+            if (recipientId == null) {
                 entries.add(entry);
             } else {
-                write.importRecord(entry, offlineId, Long.MAX_VALUE, payload);
+                write.importRecord(entry, recipientId, Long.MAX_VALUE, payload);
             }
         }
         if (author != null && !author.equals(recipient)) {

@@ -9,10 +9,12 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.store.StoreException;
 import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.archive.ArchiveRules;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 import org.trestle.xmpp.route.DomainKind;
@@ -47,7 +49,7 @@ final class AccountArchiver implements MessageArchiver {
         return to != null
                 && policy.isEnabled()
                 && ArchiveRules.isArchivable(message)
-                && policy.recipientArchives(message, to, from, sender);
+                && policy.recipientArchives(message, to, from, from, sender);
     }
 
     @Override
@@ -57,28 +59,68 @@ final class AccountArchiver implements MessageArchiver {
         boolean isClient = sender instanceof ClientSession;
         if (to == null
                 || from == null
-                || kind == DomainKind.SERVICE
                 || (isClient && (sender.priority() == Priority.ANONYMOUS || !from.equals(sender.address())))
                 || !policy.isEnabled()
                 || !ArchiveRules.isArchivable(message)) {
             return Takeover.NONE;
         }
         BareJid recipient =
-                kind == DomainKind.ACCOUNTS && policy.recipientArchives(message, to, from, sender.priority())
+                kind == DomainKind.ACCOUNTS && policy.recipientArchives(message, to, from, from, sender.priority())
                         ? (BareJid) to.bare()
                         : null;
-        BareJid author = isClient && sender.priority() == Priority.ACCOUNT ? (BareJid) from.bare() : null;
+        BareJid author = authorOf(from, sender);
         if (author != null && !policy.senderArchives(author, to, kind, recipient != null)) {
             author = null;
         }
         return recipient == null && author == null ? Takeover.NONE : submit(message, sender, author, recipient);
     }
 
+    /** Returns the local account in whose name a client or a privileged gateway (XEP-0356) sends, or null. */
+    private @Nullable BareJid authorOf(Jid from, Endpoint sender) {
+        if (sender instanceof ClientSession) {
+            return sender.priority() == Priority.ACCOUNT ? (BareJid) from.bare() : null;
+        }
+        return from instanceof BareJid user && context.services().domains().test(user.domain()) ? user : null;
+    }
+
+    @Override
+    public boolean archiveForwarded(Message message, Jid originator, ForwardedSource source)
+            throws StanzaErrorException {
+        Jid to = message.to();
+        Jid from = message.from();
+        Endpoint sender = source.sender();
+        if (to == null
+                || from == null
+                || !policy.isEnabled()
+                || !ArchiveRules.isArchivable(message)
+                || !policy.recipientArchives(message, to, from, originator, sender.priority())) {
+            return false;
+        }
+        try {
+            // The room would not pass on an error, so a message that the cluster could not commit is delivered
+            // directly.
+            source.onCommit().accept(store.submit(message, sender, null, (BareJid) to.bare(), source, failure -> {
+                if (!sender.willResend()) {
+                    context.router().route(message, null);
+                }
+            }));
+            return true;
+        } catch (StoreException full) {
+            refused.increment();
+            throw new StanzaErrorException(ArchiveResults.error(full));
+        }
+    }
+
     private Takeover submit(Message message, Endpoint sender, @Nullable BareJid author, @Nullable BareJid recipient) {
         CompletableFuture<Void> committed;
         try {
             committed = store.submit(
-                    message, sender, author, recipient, failure -> onFailure(message, sender, recipient, failure));
+                    message,
+                    sender,
+                    author,
+                    recipient,
+                    null,
+                    failure -> onFailure(message, sender, recipient, failure));
         } catch (StoreException full) {
             refuse(message, ArchiveResults.error(full));
             return Takeover.ALL;

@@ -5,22 +5,25 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.route.DomainKind;
 
 /**
  * Decides which accounts have an archive, and which conversations it holds. By default these are the conversations with
- * other accounts and with users of remote domains. Thread-safe.
+ * other accounts, users of remote domains, the contacts of gateways and the occupants of rooms. Thread-safe.
  */
 final class ArchivePolicy {
     private final FeatureContext context;
     private final FeatureServices services;
+    private final ComponentNames components;
     private final ArchivePreferenceStore preferences;
 
     ArchivePolicy(FeatureContext context, ArchivePreferenceStore preferences) {
         this.context = context;
         this.services = context.services();
+        this.components = services.componentNames();
         this.preferences = preferences;
     }
 
@@ -44,12 +47,16 @@ final class ArchivePolicy {
                 && !context.isInfrastructure(account);
     }
 
-    /** Returns whether an archivable message is stored in the archive of its local recipient. */
-    boolean recipientArchives(Message message, Jid to, Jid from, Priority sender) {
+    /**
+     * Returns whether an archivable message is stored in the archive of its local recipient.
+     *
+     * @param originator the real sender, which differs from {@code from} if a room has forwarded the message
+     */
+    boolean recipientArchives(Message message, Jid to, Jid from, Jid originator, Priority sender) {
         if (!(to.bare() instanceof BareJid account) || !services.domains().test(to.domain()) || !isUser(account)) {
             return false;
         }
-        if (sender == Priority.ANONYMOUS && services.domains().test(from.domain())) {
+        if (sender == Priority.ANONYMOUS && services.domains().test(originator.domain())) {
             return false;
         }
         // Do not archive a message to an unbound resource unless it is a chat message. Only chat messages are then
@@ -59,7 +66,7 @@ final class ArchivePolicy {
                 && services.cluster().directory().binding(account.toString(), full.resource()) == null) {
             return false;
         }
-        return archives(account, from, sender != Priority.RESERVED);
+        return archives(account, from, sender != Priority.RESERVED || components.isGateway(originator.domain()));
     }
 
     /**
@@ -70,6 +77,8 @@ final class ArchivePolicy {
     boolean senderArchives(BareJid sender, Jid to, DomainKind kind, boolean toUser) {
         boolean isUser = toUser
                 || kind == DomainKind.ANOTHER_SERVER
+                || kind == DomainKind.SERVICE
+                || (kind == DomainKind.COMPONENT && components.isGateway(to.domain()))
                 || (kind == DomainKind.ACCOUNTS && to.bare() instanceof BareJid account && isUser(account));
         return (isUser || kind == DomainKind.COMPONENT)
                 && services.accounts().exists(sender.toString())
@@ -79,6 +88,10 @@ final class ArchivePolicy {
     private boolean archives(BareJid account, Jid peer, boolean isUser) {
         return preferences
                 .of(account)
-                .archives(peer, isUser, () -> context.presence().get().isInRoster(account, peer));
+                .archives(
+                        peer,
+                        isUser,
+                        components::isGateway,
+                        () -> context.presence().get().isInRoster(account, peer));
     }
 }

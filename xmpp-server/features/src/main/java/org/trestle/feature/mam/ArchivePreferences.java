@@ -6,6 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError.Condition;
@@ -13,7 +14,8 @@ import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.protocol.xml.Element;
 
 /**
- * The conversations that an account archives (XEP-0441). A bare JID in a list stands for all of its resources.
+ * The conversations that an account archives (XEP-0441). A bare JID in a list stands for all of its resources, and the
+ * domain of a gateway for all of its contacts.
  *
  * @param mode the rule for peers that are in neither list
  */
@@ -48,12 +50,13 @@ record ArchivePreferences(Mode mode, Set<String> always, Set<String> never) {
     /**
      * Returns whether the messages to and from a peer are archived.
      *
-     * @param isUser false for a component or service, which is archived only if it is listed
+     * @param isUser false for a call bridge or a service, which is archived only if it is listed
      */
-    boolean archives(Jid peer, boolean isUser, BooleanSupplier isInRoster) {
+    boolean archives(Jid peer, boolean isUser, Predicate<String> isGateway, BooleanSupplier isInRoster) {
         if (!always.isEmpty() || !never.isEmpty()) {
-            // The entry of a full JID takes precedence over that of its bare JID.
-            for (String name : new String[] {peer.toString(), peer.bare().toString()}) {
+            // The entry of a full JID takes precedence over that of its bare JID, and that over a gateway's.
+            String gateway = isGateway.test(peer.domain()) ? peer.domain() : "";
+            for (String name : new String[] {peer.toString(), peer.bare().toString(), gateway}) {
                 if (never.contains(name) || always.contains(name)) {
                     return !never.contains(name);
                 }

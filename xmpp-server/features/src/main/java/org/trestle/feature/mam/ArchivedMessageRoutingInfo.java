@@ -11,7 +11,7 @@ import org.trestle.cluster.budget.Priority;
  *     older entries as its own
  * @param recipient whether the recipient archives the message, and gets it from the log
  * @param sender whether the sender archives the message
- * @param sentCarbons whether the sender is a client of this server
+ * @param sentCarbons whether the sender is a user of this server
  * @param storedOffline whether the same command stores an offline copy
  */
 record ArchivedMessageRoutingInfo(

@@ -127,6 +127,11 @@ public final class MucFeature implements Feature {
                     }
 
                     @Override
+                    public boolean archivesPrivateMessages(String domain) {
+                        return !store.hasRules(domain); // The meetings of Jitsi Meet leave no record.
+                    }
+
+                    @Override
                     public boolean federates(String domain) {
                         return !store.hasRules(domain); // Other servers cannot reach the rooms of Jitsi Meet.
                     }

@@ -17,14 +17,19 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.time.Timers;
+import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.xml.Element;
+import org.trestle.store.replica.StoreLimits;
+import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.MessageStorageHooks;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
@@ -105,6 +110,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
     private final Endpoints endpoints;
     private final Timers timers;
     private final RouteHooks route;
+    private final MessageStorageHooks storedMessages;
     private final OfflineStore store;
     private final Map<String, SessionDelivery> deliveries = new ConcurrentHashMap<>();
 
@@ -120,6 +126,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
         this.endpoints = context.services().endpoints();
         this.timers = context.services().timers();
         this.route = context.route();
+        this.storedMessages = context.storedMessages();
         this.store = store;
         this.delivered = context.services().registry().counter("xmpp.offline.delivered");
     }
@@ -327,14 +334,26 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
         if (kept == null || route.applyFilters(kept.message(), null) != null) {
             return true;
         }
+        // The clients of an account with an archive start their next query at the last stanza ID that they have seen.
+        BareJid account = session.address().bareJid();
+        Message message = isInArchive(kept) || !storedMessages.hasArchive(account)
+                ? kept.delivered()
+                : ArchiveIds.unstamped(kept.delivered(), account);
         // Mark the message as a copy, so that it is not rerouted if the session ends. Rerouting is unnecessary, because
         // the message stays in offline storage until the client has confirmed it.
         boolean accepted =
-                session.deliver(kept.delivered(), null, true, null, StanzaOrigin.none()) == Endpoint.Delivery.ACCEPTED;
+                session.deliver(message, null, true, null, StanzaOrigin.none()) == Endpoint.Delivery.ACCEPTED;
         if (accepted) {
             delivered.increment();
         }
         return accepted;
+    }
+
+    private boolean isInArchive(OfflineMessage message) {
+        int retentionDays = StoreLimits.of(tables).retentionDays();
+        return message.archived()
+                && (retentionDays == 0
+                        || message.since().plus(Duration.ofDays(retentionDays)).isAfter(timers.now()));
     }
 
     /** Handles the client's response to a ping. Runs on its event loop. */

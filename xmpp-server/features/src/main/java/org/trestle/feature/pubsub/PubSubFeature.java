@@ -106,6 +106,8 @@ public final class PubSubFeature implements Feature {
                         dispatcher::handle);
             }
         }
+        context.privileges().onBehalfOfUser(PubSubNamespaces.PUBSUB, dispatcher::handle);
+        context.privileges().onBehalfOfUser(PubSubNamespaces.OWNER, dispatcher::handle);
         new VCardAndPrivateXmlHandlers(context, runner).install();
 
         PubSubService service = new PubSubService(context, store, dispatcher, discovery);

@@ -4,7 +4,6 @@ import java.util.List;
 import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.RequestCost;
 import org.trestle.protocol.stanza.Iq;
-import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -50,16 +49,17 @@ public final class RosterFeature implements Feature {
                 IqHandlerScope.ACCOUNT,
                 AccessRule.REGISTERED.costing(RequestCost.REPLICATED_WRITE),
                 requests::set);
-        // RFC 6121 2.1.5. The answer is the same whether or not the account exists.
+        GatewayRosterHandler others = new GatewayRosterHandler(services, context.router(), rosters, requests);
         for (IqHandlerScope scope : List.of(IqHandlerScope.SUBSCRIBER, IqHandlerScope.STRANGER)) {
-            context.iq(
-                    Iq.Type.SET,
-                    "query",
-                    NAMESPACE,
-                    scope,
-                    AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
-                    request -> request.refuse(
-                            StanzaError.of(StanzaError.Condition.FORBIDDEN, "only its owner may change a roster")));
+            for (Iq.Type type : List.of(Iq.Type.GET, Iq.Type.SET)) {
+                context.iq(
+                        type,
+                        "query",
+                        NAMESPACE,
+                        scope,
+                        AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY),
+                        others::handle);
+            }
         }
         context.disco(NAMESPACE, IqHandlerScope.SERVER);
         context.rosters(account -> RosterRequestHandler.listed(rosters.of(account), null));

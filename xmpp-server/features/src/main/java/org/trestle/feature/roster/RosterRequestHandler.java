@@ -125,7 +125,9 @@ final class RosterRequestHandler {
                         ownRoster.with(ownRoster.contact(contact).listed(name, groups)), none));
     }
 
-    private @Nullable StanzaError refusal(@Nullable String name, List<String> groups) {
+    /** Returns the error for an item with this name and these groups, or null if they are valid. */
+    @Nullable
+    StanzaError refusal(@Nullable String name, List<String> groups) {
         if (name != null && name.length() > limits.name()) {
             return limitExceeded(RosterMeters.Limit.NAME, "a name may have at most " + limits.name() + " characters");
         }

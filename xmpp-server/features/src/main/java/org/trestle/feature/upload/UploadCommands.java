@@ -295,10 +295,13 @@ public final class UploadCommands implements Subsystem {
     }
 
     private static String account(String text) throws ConsoleException {
-        if (Jid.parse(text.strip()) instanceof BareJid account) {
-            return account.toString();
+        Jid owner = Jid.parse(text.strip());
+        if (owner instanceof BareJid
+                || (owner != null && owner.resource() == null && owner.domain().contains("."))) {
+            return owner.toString();
         }
-        throw new ConsoleException("\"" + text + "\" is not the JID of an account, such as alice@example.com");
+        throw new ConsoleException(
+                "\"" + text + "\" is not the JID of an account, such as alice@example.com, or of a component");
     }
 
     private List<Listed> list(ConsoleRequest request) throws ConsoleException {

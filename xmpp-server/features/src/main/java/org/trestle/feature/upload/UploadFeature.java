@@ -2,12 +2,15 @@ package org.trestle.feature.upload;
 
 import java.math.BigInteger;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.protocol.form.DataForm;
 import org.trestle.protocol.form.Field;
-import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
@@ -35,9 +38,21 @@ public final class UploadFeature implements Feature {
                 context,
                 "upload",
                 NAMESPACE,
+                true,
                 () -> describe(files.uploads()),
-                (request, account) -> requestSlot(
-                        files.uploads(), request, account, context.services().credentialOf(request)));
+                (request, owner) -> requestSlot(
+                        files.uploads(),
+                        request,
+                        owner,
+                        owner instanceof DomainJid
+                                ? LoginCredential.UNRECORDED
+                                : context.services().credentialOf(request)));
+        CredentialRevocations credentials =
+                new CredentialRevocations(context.services().cluster().tables());
+        context.privileges().onBehalfOfUser(NAMESPACE, request -> {
+            Jid user = Objects.requireNonNull(request.iq().from());
+            requestSlot(files.uploads(), request, user, credentials.issue(user.toString(), ""));
+        });
     }
 
     private static @Nullable DiscoInfo describe(FileTransferEndpoints.@Nullable Uploads uploads) {
@@ -55,7 +70,7 @@ public final class UploadFeature implements Feature {
     private static void requestSlot(
             FileTransferEndpoints.@Nullable Uploads uploads,
             IqRequest request,
-            BareJid account,
+            Jid owner,
             @Nullable LoginCredential credential) {
         Element element = request.element();
         String filename = element.attribute("filename");
@@ -72,7 +87,7 @@ public final class UploadFeature implements Feature {
         } else if (new BigInteger(size).compareTo(BigInteger.valueOf(uploads.maxFileBytes())) > 0) {
             request.refuse(tooLarge(uploads.maxFileBytes()));
         } else {
-            uploads.reserve(account, credential, filename, Long.parseLong(size), element.attribute("content-type"))
+            uploads.reserve(owner, credential, filename, Long.parseLong(size), element.attribute("content-type"))
                     .whenComplete((slot, failure) -> {
                         if (failure == null) {
                             request.answer(element(slot));

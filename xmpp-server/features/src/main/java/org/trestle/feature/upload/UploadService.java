@@ -22,7 +22,7 @@ import org.trestle.feature.upload.storage.S3BucketProvider;
 import org.trestle.feature.upload.storage.UploadContentStore;
 import org.trestle.feature.upload.storage.UploadMaintenance;
 import org.trestle.net.http.HttpRoute;
-import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.store.blob.DiskBlobStore;
 import org.trestle.xmpp.feature.FileTransferEndpoints;
 
@@ -137,9 +137,9 @@ public final class UploadService implements FileTransferEndpoints.Uploads, AutoC
 
     @Override
     public CompletionStage<FileTransferEndpoints.Slot> reserve(
-            BareJid account, LoginCredential credential, String filename, long size, @Nullable String contentType) {
+            Jid owner, LoginCredential credential, String filename, long size, @Nullable String contentType) {
         String origin = origin();
-        return slots.issue(account, credential, filename, size, contentType)
+        return slots.issue(owner, credential, filename, size, contentType)
                 .thenApply(slot -> new FileTransferEndpoints.Slot(
                         origin + slot.path(), UploadRoute.authorization((UploadRecord.Reserved) slot.state())));
     }

@@ -2,6 +2,7 @@ package org.trestle.operations.backup;
 
 import java.nio.charset.StandardCharsets;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TableKind;
@@ -42,11 +43,11 @@ final class BackupTables {
     }
 
     /**
-     * Returns whether this is the table of accounts or of call bridges. Room affiliations and subscriptions can refer
-     * to the keys of these two tables.
+     * Returns whether this is the table of accounts, call bridges or gateways. Room affiliations and subscriptions can refer
+     * to the keys of these tables.
      */
     static boolean holdsNames(String table) {
-        return table.equals(ACCOUNTS) || table.equals("callbridges");
+        return table.equals(ACCOUNTS) || table.equals("callbridges") || table.equals(GatewayStore.TABLE);
     }
 
     /** Returns the account that owns a row, or the empty string if there is none. */

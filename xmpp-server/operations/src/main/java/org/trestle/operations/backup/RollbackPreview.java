@@ -12,6 +12,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.trestle.auth.accounts.AccountIdentity;
+import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;
@@ -40,6 +41,7 @@ final class RollbackPreview {
         Map<String, String> kinds = new LinkedHashMap<>();
         kinds.put(BackupTables.ACCOUNTS, "users");
         kinds.put("callbridges", "call bridges");
+        kinds.put(GatewayStore.TABLE, "components");
         kinds.put("operators", "administrators");
         kinds.put("domains", "domains");
         kinds.put("of-account.rosters", "rosters");

@@ -5,7 +5,6 @@ import java.util.List;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.accounts.Account;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
@@ -32,8 +31,8 @@ public record UnresponsiveNodeSessionLister(
             }
         }
         for (String domain : settings.domainNames()) {
-            for (CallBridge bridge : callBridges.list()) {
-                String jid = bridge.name() + "." + domain;
+            for (String name : callBridges.componentNames()) {
+                String jid = name + "." + domain;
                 List<ComponentConnectionEntry> attachments =
                         SessionQuery.contains(jid, part) ? directory.attachments(jid) : List.of();
                 for (ComponentConnectionEntry attachment : attachments) {

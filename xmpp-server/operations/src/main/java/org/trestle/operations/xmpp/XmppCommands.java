@@ -7,6 +7,7 @@ import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.admin.settings.HostedDomain;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.callbridge.Gateway;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeAddress;
@@ -255,6 +256,10 @@ public final class XmppCommands {
         for (var bridge : callBridges.list()) {
             Await.appliedEverywhere(cluster, callBridges.del(bridge.name()));
             request.progress("callbridge " + bridge.name() + " deleted");
+        }
+        for (Gateway gateway : callBridges.gateways().list()) {
+            Await.appliedEverywhere(cluster, callBridges.gateways().del(gateway.name()));
+            request.progress("component " + gateway.name() + " deleted");
         }
         return Confirmation.of("this node is standalone and has no call bridges"
                 + (disabled ? "; it refuses XMPP connections until you run \"xmpp enable\"" : ""));

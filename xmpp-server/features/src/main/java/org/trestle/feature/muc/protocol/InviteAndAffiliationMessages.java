@@ -5,6 +5,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.feature.muc.model.Affiliation;
@@ -27,6 +29,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 
 /**
@@ -114,15 +117,29 @@ final class InviteAndAffiliationMessages {
     /**
      * Sends the messages that the room has generated for a request. Returns the first error for the requester, or null if
      * there is none.
+     *
+     * @param commits receives the commits that archive invitations for their recipients
      */
-    static @Nullable StanzaError send(StanzaRouter router, Stanza request, Endpoint sender, List<Message> messages) {
+    static @Nullable StanzaError send(
+            StanzaRouter router,
+            Stanza request,
+            Endpoint sender,
+            List<Message> messages,
+            Consumer<CompletionStage<?>> commits) {
         StanzaError first = null;
         for (Message message : messages) {
-            StanzaError error =
-                    router.routeOnBehalfOf(RoomStanzaDispatcher.from(request), onBehalfOf(sender, message), null);
+            StanzaError error = router.routeOnBehalfOf(
+                    RoomStanzaDispatcher.from(request),
+                    onBehalfOf(sender, message),
+                    isInvitation(message) ? ForwardedSource.unnumbered(sender, commits) : null);
             first = first == null ? error : first;
         }
         return first;
+    }
+
+    private static boolean isInvitation(Message message) {
+        Element x = message.child("x", MucElements.USER);
+        return x != null && x.child("invite", MucElements.USER) != null;
     }
 
     /**

@@ -145,7 +145,7 @@ final class RoomIqHandler {
                 },
                 () -> {
                     // The change has taken effect, even if some users may not be notified of it.
-                    InviteAndAffiliationMessages.send(router, iq, sender, outgoing);
+                    InviteAndAffiliationMessages.send(router, iq, sender, outgoing, commit -> {});
                     reply(iq, sender);
                 });
     }

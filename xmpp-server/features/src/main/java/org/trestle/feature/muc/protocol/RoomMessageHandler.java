@@ -185,6 +185,7 @@ final class RoomMessageHandler {
                 MucElements.sanitizedContent(message),
                 Element.of("x", MucElements.USER).build(),
                 OccupantIds.element(room.occupantId(sender)));
+        int index = 0;
         for (Occupant each : receivers) {
             RoomException.ifPresent(router.routeOnBehalfOf(
                     sender.jid(),
@@ -195,7 +196,7 @@ final class RoomMessageHandler {
                             message.id(),
                             message.lang(),
                             content),
-                    ForwardedSource.of(from)));
+                    ForwardedSource.of(from, index++)));
         }
     }
 

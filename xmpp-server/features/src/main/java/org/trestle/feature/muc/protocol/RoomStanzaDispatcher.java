@@ -289,8 +289,10 @@ public final class RoomStanzaDispatcher {
             sender.deferAckUntil(committer
                     .changeForAll(message, sender, () -> messageHandler.unlock(store.at(room), message), () -> {})
                     .thenCompose(unlocked -> commit.start()));
-        } else {
+        } else if (message.type() == Message.Type.GROUPCHAT) {
             commit.start();
+        } else {
+            sender.deferAckUntil(commit.start());
         }
     }
 
@@ -334,7 +336,8 @@ public final class RoomStanzaDispatcher {
 
     private CompletionStage<?> formOrInvitation(Message message, BareJid room, Endpoint sender) {
         List<Message> outgoing = new ArrayList<>();
-        return committer.change(
+        List<CompletableFuture<?>> archived = new ArrayList<>();
+        CompletionStage<Void> changed = committer.change(
                 message,
                 sender,
                 () -> {
@@ -351,10 +354,12 @@ public final class RoomStanzaDispatcher {
                     return messageHandler.invite(live, message, x, sender.id(), outgoing);
                 },
                 () -> {
-                    StanzaError refusal = InviteAndAffiliationMessages.send(router, message, sender, outgoing);
+                    StanzaError refusal = InviteAndAffiliationMessages.send(
+                            router, message, sender, outgoing, commit -> archived.add(commit.toCompletableFuture()));
                     if (refusal != null) {
                         committer.refuse(message, sender, new RoomException(refusal));
                     }
                 });
+        return changed.thenCompose(done -> CompletableFuture.allOf(archived.toArray(CompletableFuture<?>[]::new)));
     }
 }

@@ -20,7 +20,7 @@ import org.trestle.cluster.budget.ConcurrencyLimiter;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
-import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.protocol.xml.Element;
@@ -69,7 +69,7 @@ public final class SlotIssuer {
      * {@link StanzaErrorException} if a quota is reached.
      */
     public CompletionStage<UploadRecord> issue(
-            BareJid account, LoginCredential credential, String filename, long size, @Nullable String contentType) {
+            Jid account, LoginCredential credential, String filename, long size, @Nullable String contentType) {
         String name = UploadNameSanitizer.fileName(filename);
         String type = UploadNameSanitizer.contentType(contentType);
         if (!pending.tryAcquire(account.toString())) {

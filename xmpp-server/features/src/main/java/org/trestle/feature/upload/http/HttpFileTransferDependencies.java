@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.CredentialRevocations;
+import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.feature.upload.catalog.UploadStore;
@@ -41,9 +43,16 @@ record HttpFileTransferDependencies(
         UploadRecord upload = store.get(id);
         return upload != null
                         && upload.state() instanceof UploadRecord.Reserved slot
-                        && new CredentialRevocations(cluster.tables()).isRevoked(upload.account(), slot.credential())
+                        && isRevoked(upload.account(), slot.credential())
                 ? null
                 : upload;
+    }
+
+    /** A gateway, whose address has no localpart, has no logins. Its slots end when it is deleted or converted. */
+    private boolean isRevoked(String owner, LoginCredential credential) {
+        return owner.contains("@")
+                ? new CredentialRevocations(cluster.tables()).isRevoked(owner, credential)
+                : cluster.tables().get(GatewayStore.TABLE, owner.split("\\.", 2)[0]) == null;
     }
 
     /**

@@ -9,7 +9,6 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
-import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
@@ -18,7 +17,7 @@ import org.trestle.text.TerminalEscaper;
 import org.trestle.turn.journal.RejectedRequestSummary;
 import org.trestle.turn.journal.RejectedRequestTracker;
 
-/** Raises an alarm for each call bridge that this node has recently refused and that is not connected to any node. */
+/** Raises an alarm for each call bridge or gateway that this node has recently refused and that is not connected to any node. */
 public final class BridgeAlarms implements AlarmTracker.Source {
     private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(10);
 
@@ -60,18 +59,19 @@ public final class BridgeAlarms implements AlarmTracker.Source {
         }
         List<Alarm> alarms = new ArrayList<>();
         Set<String> known = new HashSet<>();
-        for (CallBridge bridge : callBridges.list()) {
+        for (String name : callBridges.componentNames()) {
             for (String domain : domains.get()) {
-                String jid = bridge.name() + "." + domain;
+                String jid = name + "." + domain;
                 String shown = TerminalEscaper.quoted(jid, RejectedRequestTracker.MAX_NAME_LENGTH);
                 known.add(shown);
                 if (directory.attachments(jid).isEmpty()) {
                     recent.stream()
                             .filter(line -> shown.equals(line.username())
                                     && !UnconfiguredComponentAlarms.isUnknownBridge(line)
-                                    && resolvedRefusals.isUnresolved(line.last(), bridge.name(), jid))
+                                    && resolvedRefusals.isUnresolved(line.last(), name, jid))
                             .findFirst()
-                            .ifPresent(line -> alarms.add(alarm(jid, line)));
+                            .ifPresent(line -> alarms.add(
+                                    alarm(jid, line, callBridges.gateways().exists(name))));
                 }
             }
         }
@@ -83,12 +83,14 @@ public final class BridgeAlarms implements AlarmTracker.Source {
         return alarms;
     }
 
-    private static Alarm alarm(String jid, RejectedRequestSummary<LoginRefusalCause> line) {
+    private static Alarm alarm(String jid, RejectedRequestSummary<LoginRefusalCause> line, boolean gateway) {
         return new Alarm(
                 Alarm.BRIDGE_REFUSED,
                 jid,
                 "authenticationFailure",
-                "the call bridge " + jid + " at " + line.address() + " cannot connect: " + line.detail(),
-                "configure it with the secret that \"xmpp callbridge list --show-secrets\" shows");
+                (gateway ? "the component " : "the call bridge ") + jid + " at " + line.address() + " cannot connect: "
+                        + line.detail(),
+                "configure it with the secret that \"xmpp " + (gateway ? "component" : "callbridge")
+                        + " list --show-secrets\" shows");
     }
 }

@@ -30,6 +30,10 @@ public record KnownSecrets(
     public List<String> get() {
         List<String> secrets = new ArrayList<>(capabilities.get());
         callBridges.list().forEach(bridge -> secrets.add(bridge.secret().reveal()));
+        callBridges
+                .gateways()
+                .list()
+                .forEach(gateway -> secrets.add(gateway.secret().reveal()));
         turn.credentials().users().values().stream().map(StaticUser::password).forEach(secrets::add);
         turn.credentials().keys().stream().map(TurnRestSharedSecret::secret).forEach(secrets::add);
         config.users().stream().map(StaticUser::password).forEach(secrets::add);

@@ -1,0 +1,22 @@
+package org.trestle.feature.gateway;
+
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+
+/** Registers the commands and the privileges of gateways with the node. */
+public final class GatewayCapability {
+    public static final Capability DECLARATION = Capability.builder()
+            .feature(PrivilegeFeature::new)
+            .commands(GatewayCommands::definitions)
+            .build();
+
+    private GatewayCapability() {}
+
+    public static void install(NodeContext node) {
+        node.hooks()
+                .addCommands(
+                        GatewayCommands.definitions(),
+                        new GatewayCommands(
+                                node.cluster(), node.callBridges().gateways(), node.settings(), node.random()));
+    }
+}

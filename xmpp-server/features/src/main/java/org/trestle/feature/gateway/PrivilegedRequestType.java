@@ -1,0 +1,84 @@
+package org.trestle.feature.gateway;
+
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.callbridge.GatewayPrivilege;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
+
+/** The IQ requests that a gateway can be allowed to make on behalf of a user. */
+enum PrivilegedRequestType {
+    PUBSUB(GatewayPrivilege.PUBSUB, "http://jabber.org/protocol/pubsub", "both"),
+    PUBSUB_OWNER(GatewayPrivilege.PUBSUB_OWNER, "http://jabber.org/protocol/pubsub#owner", "set"),
+    UPLOAD(GatewayPrivilege.UPLOAD, FileTransferEndpoints.Uploads.NAMESPACE, "get");
+
+    /**
+     * The PEP nodes of bookmarks (XEP-0402) and read markers (XEP-0490). Access to all nodes would let a gateway replace a
+     * user's encryption keys.
+     */
+    private static final List<String> NODES = List.of("urn:xmpp:bookmarks:1", "urn:xmpp:mds:displayed:0");
+
+    /** The children of {@code pubsub} that accompany an operation, and need not name a node. */
+    private static final Set<String> MODIFIERS = Set.of("publish-options", "configure");
+
+    private final GatewayPrivilege privilege;
+    private final String namespace;
+    private final String access;
+
+    PrivilegedRequestType(GatewayPrivilege privilege, String namespace, String access) {
+        this.privilege = privilege;
+        this.namespace = namespace;
+        this.access = access;
+    }
+
+    static @Nullable PrivilegedRequestType of(String namespace) {
+        return Stream.of(values())
+                .filter(each -> each.namespace.equals(namespace))
+                .findFirst()
+                .orElse(null);
+    }
+
+    GatewayPrivilege privilege() {
+        return privilege;
+    }
+
+    String namespace() {
+        return namespace;
+    }
+
+    /** Returns the allowed IQ types as XEP-0356 names them: {@code get}, {@code set} or {@code both}. */
+    String access() {
+        return access;
+    }
+
+    /** Returns why the privilege does not cover this request of {@code user}, or null if it does. */
+    @Nullable
+    String objection(Iq request, Element content, BareJid user) {
+        if (!access.equals("both") && !access.equals(request.typeText())) {
+            return "the privilege " + privilege.text() + " covers only requests of the type " + access;
+        }
+        if (this == UPLOAD) {
+            Jid service = DomainJid.of("upload." + user.domain());
+            return service.equals(request.to()) ? null : "a slot for this user must be requested from " + service;
+        }
+        boolean covered = user.equals(request.to())
+                && content.name().equals("pubsub")
+                && content.children().stream().anyMatch(child -> child.attribute("node") != null)
+                && content.children().stream().allMatch(PrivilegedRequestType::isCovered);
+        return covered
+                ? null
+                : "the privilege " + privilege.text() + " covers only the user's own nodes "
+                        + String.join(" and ", NODES);
+    }
+
+    private static boolean isCovered(Element operation) {
+        String node = operation.attribute("node");
+        return node == null ? MODIFIERS.contains(operation.name()) : NODES.contains(node);
+    }
+}
