@@ -9,7 +9,8 @@ import java.time.Duration;
  *     message
  * @param heartbeat the heartbeat interval of a new leader, until {@link #heartbeatInterval} applies
  * @param request the timeout of one request
- * @param submit how long a command may take before it fails because the cluster is unavailable
+ * @param submit how long a command may wait while none of this node's commands completes; it then fails because the
+ *     cluster is unavailable
  * @param pending the maximum bytes of queued commands on one node; further commands fail immediately
  * @param idleDelay the delay added to {@link #heartbeatInterval} while no client is connected
  */

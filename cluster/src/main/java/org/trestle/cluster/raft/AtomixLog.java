@@ -407,7 +407,7 @@ final class AtomixLog implements ReplicatedLog {
 
     @Override
     public CompletionStage<Long> barrier() {
-        return batcher.submit(CommandBatch.Kind.BARRIER, new byte[0]).thenApply(CommandBatcher::position);
+        return batcher.submit(CommandBatch.Kind.BARRIER, new byte[0]).thenApply(applied -> replica.position());
     }
 
     @Override

@@ -1,10 +1,10 @@
 package org.trestle.cluster.raft;
 
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -19,7 +19,10 @@ import org.trestle.cluster.time.Timers;
 
 /**
  * Batches this node's commands. One batch is in flight at a time, and the commands that queue up meanwhile form the
- * next one. The queue is bounded in bytes and in waiting time.
+ * next one. The queue is bounded in bytes. Commands time out only while no batch completes, so a slow cluster delays
+ * its callers instead of refusing them.
+ *
+ * <p>A barrier travels with any batch, because every entry that is sent after it also serves as a barrier.
  */
 final class CommandBatcher {
     /** Maximum size of the commands in one batch. A larger command is sent alone. */
@@ -50,6 +53,10 @@ final class CommandBatcher {
             return lateResult == null ? result : lateResult;
         }
 
+        boolean isBarrier() {
+            return kind == CommandBatch.Kind.BARRIER;
+        }
+
         int cost() {
             return command.length + OVERHEAD;
         }
@@ -73,6 +80,10 @@ final class CommandBatcher {
     private long next = 1;
     private boolean inFlight;
     private boolean sweeping;
+
+    /** No command times out before this time. Guarded by the lock. */
+    private long progressDeadline;
+
     private volatile boolean closed;
 
     CommandBatcher(
@@ -88,6 +99,7 @@ final class CommandBatcher {
         this.raftThread = raftThread;
         this.applyingThread = applyingThread;
         this.applied = applied;
+        this.progressDeadline = timers.nanos();
     }
 
     /** Queues one command. Thread-safe. */
@@ -204,8 +216,7 @@ final class CommandBatcher {
             return;
         }
         inFlight = true;
-        List<byte[]> commands = batch.stream().map(waiting -> waiting.command).toList();
-        CommandBatch entry = new CommandBatch(node, firstSession, next, batch.get(0).kind, commands);
+        CommandBatch entry = entryOf(batch);
         next = entry.last() + 1;
         ready.submit(entry.encode(), (index, results) -> {
             inFlight = false;
@@ -215,18 +226,31 @@ final class CommandBatcher {
         });
     }
 
+    private CommandBatch entryOf(List<PendingCommand> batch) {
+        CommandBatch.Kind kind = CommandBatch.Kind.BARRIER;
+        List<byte[]> commands = new ArrayList<>(batch.size());
+        for (PendingCommand waiting : batch) {
+            if (!waiting.isBarrier()) {
+                kind = waiting.kind;
+                commands.add(waiting.command);
+            }
+        }
+        return new CommandBatch(node, firstSession, next, kind, commands.isEmpty() ? List.of(new byte[0]) : commands);
+    }
+
     private List<PendingCommand> nextBatch() {
         List<PendingCommand> batch = new ArrayList<>();
         synchronized (lock) {
             long bytes = 0;
+            CommandBatch.Kind kind = null;
             Deque<PendingCommand> source = urgent.isEmpty() ? queue : urgent;
             while (!source.isEmpty()) {
                 PendingCommand head = source.element();
-                boolean fits =
-                        batch.isEmpty() || (bytes + head.cost() <= BATCH_BYTES && batch.get(0).kind == head.kind);
-                if (!fits) {
+                boolean otherKind = !head.isBarrier() && kind != null && kind != head.kind;
+                if (otherKind || (!batch.isEmpty() && bytes + head.cost() > BATCH_BYTES)) {
                     break;
                 }
+                kind = head.isBarrier() ? kind : head.kind;
                 bytes += head.cost();
                 batch.add(source.remove());
             }
@@ -240,12 +264,16 @@ final class CommandBatcher {
             for (int i = 0; i < batch.size(); i++) {
                 sent.poll();
             }
+            progressDeadline = timers.nanos() + tuning.submit().toNanos();
         }
-        List<byte[]> results = CommandBatch.decodeResults(encoded);
-        for (int i = 0; i < batch.size(); i++) {
-            PendingCommand waiting = batch.get(i);
+        Iterator<byte[]> results = CommandBatch.decodeResults(encoded).iterator();
+        for (PendingCommand waiting : batch) {
             pending.addAndGet(-waiting.cost());
-            byte[] outcome = i < results.size() ? results.get(i) : new byte[0];
+            if (waiting.isBarrier()) {
+                waiting.awaited().complete(new byte[0]);
+                continue;
+            }
+            byte[] outcome = results.hasNext() ? results.next() : new byte[0];
             if (CommandResultCodec.isFailed(outcome)) {
                 waiting.awaited()
                         .completeExceptionally(new IllegalStateException(
@@ -271,17 +299,17 @@ final class CommandBatcher {
         List<PendingCommand> unknown = new ArrayList<>();
         boolean more;
         synchronized (lock) {
-            if (!queue.isEmpty() && now - queue.element().deadline > 0) {
+            if (!queue.isEmpty() && hasExpired(queue.element(), now)) {
                 // The oldest queued command has timed out. Fail all newer queued commands too, so that no command takes
                 // effect after an earlier one was dropped.
                 unsent.addAll(queue);
                 queue.clear();
             }
-            while (!urgent.isEmpty() && now - urgent.element().deadline > 0) {
+            while (!urgent.isEmpty() && hasExpired(urgent.element(), now)) {
                 unsent.add(urgent.remove());
             }
             for (PendingCommand waiting : sent) {
-                if (waiting.lateResult == null && now - waiting.deadline > 0) {
+                if (waiting.lateResult == null && hasExpired(waiting, now)) {
                     waiting.lateResult = new CompletableFuture<>();
                     unknown.add(waiting);
                 }
@@ -301,7 +329,7 @@ final class CommandBatcher {
         return more;
     }
 
-    static long position(byte[] barrier) {
-        return ByteBuffer.wrap(barrier).getLong();
+    private boolean hasExpired(PendingCommand waiting, long now) {
+        return now - waiting.deadline > 0 && now - progressDeadline > 0;
     }
 }

@@ -47,6 +47,46 @@ public final class CommitCost {
         }
     }
 
+    /** Returns the log entries for commands that one node submits at once, with a barrier after each. */
+    public static long entriesWithBarriers(Path directory) {
+        CommitCost cost = new CommitCost(directory);
+        try {
+            cost.cluster.form();
+            Node node = cost.cluster.alive().get(1);
+            cost.cluster.await("a command", cost.submit(node), LIMIT);
+            long firstIndex = cost.lastIndex();
+            for (int i = 0; i < COMMANDS; i++) {
+                cost.submit(node);
+                cost.results.add(node.log().barrier().toCompletableFuture());
+            }
+            cost.results.forEach(result -> cost.cluster.await("a command or barrier", result, LIMIT));
+            return cost.lastIndex() - firstIndex;
+        } finally {
+            cost.cluster.alive().forEach(cost.cluster::kill);
+        }
+    }
+
+    /** Queues commands that fill 50 batches in a slow network, and returns the time until all have succeeded. */
+    public static Duration drainOfABacklog(Path directory) {
+        CommitCost cost = new CommitCost(directory);
+        try {
+            cost.cluster.sizeFactor = 16;
+            cost.cluster.form();
+            cost.cluster.network.latency(Duration.ofMillis(60), Duration.ofMillis(70));
+            long started = cost.cluster.timers.nanos();
+            for (int i = 0; i < 200; i++) {
+                byte[] command = (i + "x".repeat(CommandBatcher.BATCH_BYTES / 5)).getBytes(StandardCharsets.UTF_8);
+                cost.results.add(
+                        cost.cluster.alive().get(1).log().submit(command).toCompletableFuture());
+            }
+            cost.results.forEach(result -> cost.cluster.await("a queued command", result, LIMIT));
+            cost.results.forEach(CompletableFuture::join);
+            return Duration.ofNanos(cost.cluster.timers.nanos() - started);
+        } finally {
+            cost.cluster.alive().forEach(cost.cluster::kill);
+        }
+    }
+
     private Map<String, Double> run(Path recorded, int perSecond) throws IOException {
         cluster.form();
         cluster.timers.advance(Duration.ofSeconds(1));

@@ -3,10 +3,13 @@ package org.trestle.cluster.raft;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.cluster.log.LogTuning;
 
 /**
  * Fails when a command costs more log entries, fsyncs or network messages than it should, or waits longer for its group
@@ -31,5 +34,24 @@ final class CommitCostTest {
                 .forEach((name, limit) -> assertTrue(
                         measured.get(name) instanceof Double count && count > 0 && count <= limit,
                         () -> name + " must be above 0 and at most " + limit + ": " + measured));
+    }
+
+    @Test
+    void barriersNeedNoEntriesOfTheirOwn(@TempDir Path directory) throws Exception {
+        long entries = (Long) simulate("entriesWithBarriers", directory);
+        assertTrue(entries > 0 && entries <= 2, entries + " entries");
+    }
+
+    @Test
+    void aBacklogThatDrainsSlowlyIsNotRefused(@TempDir Path directory) throws Exception {
+        Duration took = (Duration) simulate("drainOfABacklog", directory);
+        assertTrue(took.compareTo(LogTuning.LAN.submit()) > 0, "the backlog must outlast the timeout: " + took);
+    }
+
+    private static Object simulate(String method, Path directory) throws Exception {
+        return new SimulatedTime()
+                .loadClass(CommitCost.class.getName())
+                .getMethod(method, Path.class)
+                .invoke(null, directory);
     }
 }

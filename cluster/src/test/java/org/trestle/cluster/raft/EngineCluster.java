@@ -71,6 +71,9 @@ final class EngineCluster {
     /** Whether the cluster is idle, which slows heartbeats down. */
     boolean atRest;
 
+    /** Multiplies the sizes of segments and entries for the nodes that start afterwards. */
+    int sizeFactor = 1;
+
     EngineCluster(Path root, LogTuning tuning, long seed) {
         this.root = root;
         this.tuning = tuning;
@@ -91,8 +94,8 @@ final class EngineCluster {
         nodes.values().forEach(each -> each.transport.addresses(addressBook));
         SimWorld.process = process;
         AtomixLogFactory engine = new AtomixLogFactory(new AtomixLogFactory.Options(
-                SEGMENT,
-                ENTRY,
+                SEGMENT * sizeFactor,
+                ENTRY * sizeFactor,
                 Duration.ofSeconds(30),
                 why -> {
                     throw new AssertionError(node + " halted: " + why);
