@@ -27,7 +27,7 @@ final class CompactRaftCodec {
     private CompactRaftCodec() {}
 
     /**
-     * Returns a buffer that is positioned after the encoded message, or null for a message that this format cannot
+     * Returns a buffer with room for the header of {@link RaftCodec}, followed by the encoded message, or null for a message that this format cannot
      * express, such as an error or a configuration change.
      */
     static @Nullable ByteBuffer encode(Object message) {
@@ -120,7 +120,9 @@ final class CompactRaftCodec {
     }
 
     private static ByteBuffer start(byte type, int size) {
-        return ByteBuffer.allocate(1 + size).put(type);
+        return ByteBuffer.allocate(RaftCodec.HEADER + 1 + size)
+                .position(RaftCodec.HEADER)
+                .put(type);
     }
 
     private static int size(byte[] array) {

@@ -21,7 +21,7 @@ final class RaftCodec {
 
     private static final byte COMPACT_VERSION = 2;
     private static final Serializer SERIALIZER = Serializer.using(RaftNamespaces.RAFT_PROTOCOL);
-    private static final int HEADER = 1 + 8 + 8;
+    static final int HEADER = 1 + 8 + 8;
 
     /**
      * A Raft message with two metadata fields, whose meaning depends on the type of the message.
@@ -50,17 +50,14 @@ final class RaftCodec {
      * Encodes a message in the compact format if the receiver can read that format and the message type supports it.
      * Otherwise uses Atomix's serialization.
      */
+    @SuppressWarnings("ByteBufferBackingArray") // The compact codec allocates a buffer of exactly the right size.
     static byte[] encode(Envelope envelope, boolean receiverReadsCompact) {
         ByteBuffer compact = receiverReadsCompact ? CompactRaftCodec.encode(envelope.message()) : null;
         if (compact == null) {
             return encode(envelope.message(), envelope.first(), envelope.second());
         }
-        return ByteBuffer.allocate(HEADER + compact.position())
-                .put(COMPACT_VERSION)
-                .putLong(envelope.first())
-                .putLong(envelope.second())
-                .put(compact.flip())
-                .array();
+        compact.rewind().put(COMPACT_VERSION).putLong(envelope.first()).putLong(envelope.second());
+        return compact.array();
     }
 
     static boolean isCompact(byte[] bytes) {

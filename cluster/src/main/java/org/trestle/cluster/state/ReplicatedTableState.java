@@ -4,7 +4,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
@@ -23,8 +22,11 @@ import org.trestle.cluster.api.Row;
  * may read.
  */
 final class ReplicatedTableState {
+    /** Up to this many writes, comparing each pair of keys is cheaper than building a set. */
+    private static final int MAX_PAIRWISE_COMPARED_OPS = 6;
+
     private final ReplicatedStateMemoryBudget budget;
-    private volatile Map<String, SortedRows> tables = Map.of();
+    private volatile TableMap tables = TableMap.EMPTY;
     private long rows;
     private long bytes;
     private final Map<String, ChangeListenerList<BiConsumer<@Nullable Row, @Nullable Row>>> watchers =
@@ -43,7 +45,7 @@ final class ReplicatedTableState {
     }
 
     SortedRows table(String name) {
-        return tables.getOrDefault(name, SortedRows.EMPTY);
+        return tables.table(name);
     }
 
     ListenerRegistration watch(String table, BiConsumer<@Nullable Row, @Nullable Row> watcher) {
@@ -73,10 +75,12 @@ final class ReplicatedTableState {
     }
 
     private StateMachineResult apply(long index, Iterator<Change> changes, Runnable onApplied) {
-        Map<String, SortedRows> next = new HashMap<>(tables);
+        TableMap next = tables;
         List<Difference> differences = new ArrayList<>();
         while (changes.hasNext()) {
-            changes.next().ops().forEach(op -> write(index, op, next, differences));
+            for (Change.Op op : changes.next().ops()) {
+                next = write(index, op, next, differences);
+            }
         }
         long rowsAfter = rows;
         long bytesAfter = bytes;
@@ -104,19 +108,15 @@ final class ReplicatedTableState {
         return StateMachineResult.of(StateMachineResult.Status.APPLIED, index);
     }
 
-    private static void write(long index, Change.Op op, Map<String, SortedRows> next, List<Difference> differences) {
-        SortedRows table = next.getOrDefault(op.table(), SortedRows.EMPTY);
+    private static TableMap write(long index, Change.Op op, TableMap tables, List<Difference> differences) {
+        SortedRows table = tables.table(op.table());
         Row before = table.get(op.key());
         Row after = op.delete() ? null : new Row(op.table(), op.key(), op.value(), index);
-        if (before != null || after != null) {
-            SortedRows written = after == null ? table.without(op.key()) : table.with(after);
-            differences.add(new Difference(op.table(), before, after));
-            if (written.size() == 0) {
-                next.remove(op.table());
-            } else {
-                next.put(op.table(), written);
-            }
+        if (before == null && after == null) {
+            return tables;
         }
+        differences.add(new Difference(op.table(), before, after));
+        return tables.with(op.table(), after == null ? table.without(op.key()) : table.with(after));
     }
 
     /**
@@ -182,12 +182,27 @@ final class ReplicatedTableState {
     }
 
     static void checkDistinct(Change change) {
+        List<Change.Op> ops = change.ops();
+        if (ops.size() <= MAX_PAIRWISE_COMPARED_OPS && !writesAKeyTwice(ops)) {
+            return;
+        }
         Set<List<String>> seen = new HashSet<>();
-        for (Change.Op op : change.ops()) {
+        for (Change.Op op : ops) {
             if (!seen.add(List.of(op.table(), op.key()))) {
                 throw new IllegalArgumentException("two writes of one row: " + op.table() + "/" + op.key());
             }
         }
+    }
+
+    private static boolean writesAKeyTwice(List<Change.Op> ops) {
+        for (int i = 1; i < ops.size(); i++) {
+            for (int earlier = 0; earlier < i; earlier++) {
+                if (ops.get(i).key().equals(ops.get(earlier).key())) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     private @Nullable StateMachineResult refusal(long index, Change change) {
@@ -244,7 +259,7 @@ final class ReplicatedTableState {
         rows = content.values().stream().mapToLong(SortedRows::size).sum();
         bytes += differences.stream().mapToLong(ReplicatedTableState::bytes).sum();
         differences.forEach(difference -> budget.add(difference.table, weight(difference)));
-        tables = content;
+        tables = TableMap.of(content);
         return () -> differences.forEach(this::notifyWatchers);
     }
 
