@@ -34,7 +34,10 @@ public final class LocalStoreReplica {
      * The interval between SQLite commits. Each commit rewrites every changed index page, so infrequent commits cost
      * less per record.
      */
-    private static final long COMMIT_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
+    private static final long COMMIT_INTERVAL_NANOS = Duration.ofSeconds(15).toNanos();
+
+    /** The interval after a deletion, because only a commit removes the deleted content from the disk. */
+    private static final long DELETION_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
     private static final long MAX_UNCOMMITTED_BYTES = 6 << 20;
     private static final long RETRY_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
@@ -260,7 +263,8 @@ public final class LocalStoreReplica {
             if (open.hasBackgroundWork()) {
                 open.backgroundStep();
             }
-            if (uncommittedBytes >= MAX_UNCOMMITTED_BYTES || System.nanoTime() - lastCommit >= COMMIT_INTERVAL_NANOS) {
+            long interval = open.hasUncommittedDeletions() ? DELETION_INTERVAL_NANOS : COMMIT_INTERVAL_NANOS;
+            if (uncommittedBytes >= MAX_UNCOMMITTED_BYTES || System.nanoTime() - lastCommit >= interval) {
                 commitNow();
             }
         });

@@ -27,12 +27,19 @@ final class SqliteDatabase implements AutoCloseable {
     /** The maximum size of SQLite's page cache, which is allocated on demand outside the Java heap. */
     private static final int CACHE_KIB = 16 << 10;
 
+    /**
+     * The disk space that the write-ahead log keeps. A checkpoint starts when half of it is used, so that an index page
+     * that several commits change is copied to the file only once.
+     */
+    private static final int WAL_BYTES = 32 << 20;
+
     private static final List<String> PRAGMAS = List.of(
             "page_size = " + PAGE_BYTES,
             "locking_mode = EXCLUSIVE",
             "auto_vacuum = INCREMENTAL",
             "journal_mode = WAL",
-            "journal_size_limit = " + (32 << 20),
+            "journal_size_limit = " + WAL_BYTES,
+            "wal_autocheckpoint = " + WAL_BYTES / 2 / PAGE_BYTES,
             "synchronous = FULL",
             "secure_delete = ON",
             "cell_size_check = ON",

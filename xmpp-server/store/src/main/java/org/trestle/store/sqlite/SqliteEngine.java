@@ -145,6 +145,10 @@ public final class SqliteEngine implements AutoCloseable {
         return usedBytes;
     }
 
+    public boolean hasUncommittedDeletions() {
+        return deleted;
+    }
+
     public boolean hasUncommittedChanges() {
         return changed;
     }
