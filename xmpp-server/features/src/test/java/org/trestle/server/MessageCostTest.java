@@ -15,10 +15,12 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 
 /**
- * Fails when a stanza between resumable sessions costs more log commands or frames between nodes than it should. Each
+ * Fails when a stanza between resumable sessions costs more log commands, frames between nodes, hand-offs between
+ * threads, allocated bytes or bytes in the log than it should. Lower the limits when a change saves work. Each
  * stanza is sent alone, so that nothing is batched and the counts are the worst case on any machine.
  * {@code CommitCostTest} limits the entries and fsyncs per command, {@code PeerTransportNodeBusTest} the acknowledgements per
- * frame, and {@code FrameWriterTest} and {@code OutputBatcherTest} the writes.
+ * frame, and {@code FrameWriterTest} and {@code OutputBatcherTest} the writes. {@code StoreWriteCostTest}
+ * limits the bytes that SQLite writes.
  */
 final class MessageCostTest extends ReplicatedClusterFixture {
     private static final int STANZAS = 20;
@@ -29,9 +31,12 @@ final class MessageCostTest extends ReplicatedClusterFixture {
     /** The number of event loops that serve the occupants of {@link #meeting}. */
     private static final int MEETING_LOOPS = 3;
 
+    /** The limits for one stanza. */
+    private record Cost(int commands, int frames, int handOffs, int allocatedBytes, int logBytes) {}
+
     @Test
     void aChatMessageIsForwardedOnceAndReplicatedOnce() throws Exception {
-        assertCost(0, SENDER_FRAMES + 2, List.of(bob), () -> alice.chat(bob.jid, "hello"));
+        assertCost(new Cost(0, SENDER_FRAMES + 2, 5, 7_000, 0), List.of(bob), () -> alice.chat(bob.jid, "hello"));
     }
 
     @Test
@@ -40,14 +45,16 @@ final class MessageCostTest extends ReplicatedClusterFixture {
             ArchiveFixture.await(
                     cluster.node(0).accounts.add(user.jid.bare().toString(), "a password that is good", false));
         }
-        assertCost(1, SENDER_FRAMES + 1, List.of(bob), () -> alice.chat(bob.jid, "hello"));
+        assertCost(new Cost(1, SENDER_FRAMES + 1, 4, 36_000, 350), List.of(bob), () -> alice.chat(bob.jid, "hello"));
     }
 
     @Test
     void aRoomMessageIsOneCommandAndOneFramePerRecipientLoop() throws Exception {
         List<Peer> occupants = meeting();
         assertCost(
-                1, SENDER_FRAMES + MEETING_LOOPS, occupants, () -> alice.message(Message.Type.GROUPCHAT, ROOM, "hi"));
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 9, 68_000, 650),
+                occupants,
+                () -> alice.message(Message.Type.GROUPCHAT, ROOM, "hi"));
     }
 
     @Test
@@ -57,8 +64,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
                 .child("sources", "x".repeat(2000))
                 .build();
         assertCost(
-                1,
-                SENDER_FRAMES + MEETING_LOOPS,
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 9, 125_000, 2_400),
                 occupants,
                 () -> alice.send(Presence.of(Presence.Type.AVAILABLE, null, RoomClients.in("alice"), status)));
     }
@@ -85,26 +91,41 @@ final class MessageCostTest extends ReplicatedClusterFixture {
         return occupants;
     }
 
-    private void assertCost(int commands, int frames, List<Peer> recipients, Runnable send) throws Exception {
+    private void assertCost(Cost limit, List<Peer> recipients, Runnable send) throws Exception {
         enabled(alice);
         for (Peer recipient : recipients) {
             if (recipient != alice) {
                 enabled(recipient);
             }
         }
+        // The cheapest stanza counts, because the first ones load classes, and others coincide with background work.
+        long handOffs = Long.MAX_VALUE;
+        long allocated = Long.MAX_VALUE;
+        long logBytes = 0;
         for (int i = 0; i < STANZAS; i++) {
             cluster.settle();
             int commandsBefore = cluster.log().size();
             long framesBefore = cluster.frames();
+            long handOffsBefore = cluster.handOffs();
+            long allocatedBefore = cluster.allocatedBytes();
+            long logBytesBefore = cluster.log().bytes();
             send.run();
             for (Peer recipient : recipients) {
                 recipient.expect();
             }
             alice.safe().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
             cluster.settle();
-            assertEquals(commands, cluster.log().size() - commandsBefore, "log commands");
+            assertEquals(limit.commands(), cluster.log().size() - commandsBefore, "log commands");
             long sent = cluster.frames() - framesBefore;
-            assertTrue(sent > 0 && sent <= frames, sent + " frames instead of at most " + frames);
+            assertTrue(sent > 0 && sent <= limit.frames(), sent + " frames instead of at most " + limit.frames());
+            handOffs = Math.min(handOffs, cluster.handOffs() - handOffsBefore);
+            allocated = Math.min(allocated, cluster.allocatedBytes() - allocatedBefore);
+            logBytes = Math.max(logBytes, cluster.log().bytes() - logBytesBefore);
         }
+        String measured =
+                handOffs + " hand-offs, " + allocated + " bytes allocated, " + logBytes + " in the log; " + limit;
+        assertTrue(handOffs > 0 && handOffs <= limit.handOffs(), measured);
+        assertTrue(allocated > 0 && allocated <= limit.allocatedBytes(), measured);
+        assertTrue(logBytes <= limit.logBytes(), measured);
     }
 }

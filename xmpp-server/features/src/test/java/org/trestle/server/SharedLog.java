@@ -62,6 +62,13 @@ final class SharedLog {
         }
     }
 
+    /** Returns the size of all entries. */
+    long bytes() {
+        synchronized (lock) {
+            return entries.stream().mapToLong(entry -> entry.length).sum();
+        }
+    }
+
     /** Makes a node stop applying entries, or catch up. */
     void lag(NodeId node, boolean on) {
         synchronized (lock) {

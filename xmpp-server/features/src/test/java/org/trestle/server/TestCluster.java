@@ -6,8 +6,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.local.LocalIoHandler;
 import io.netty.util.concurrent.EventExecutor;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -76,8 +74,8 @@ final class TestCluster implements AutoCloseable {
      */
     private static final int HOPS = 12;
 
-    private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(3, LocalIoHandler.newFactory());
-    private final EventLoopGroup busLoops = new MultiThreadIoEventLoopGroup(2, LocalIoHandler.newFactory());
+    private final MeteredEventLoops loops = new MeteredEventLoops(3);
+    private final MeteredEventLoops busLoops = new MeteredEventLoops(2);
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 100);
     private final AtomicLong frames = new AtomicLong();
     private final List<Capability> capabilities;
@@ -146,6 +144,16 @@ final class TestCluster implements AutoCloseable {
     /** Returns the number of frames sent between nodes. */
     long frames() {
         return frames.get();
+    }
+
+    /** Returns the number of tasks that one event loop has passed to another. */
+    long handOffs() {
+        return loops.handOffs() + busLoops.handOffs();
+    }
+
+    /** Returns the bytes that the event loops have allocated. They also apply the log. */
+    long allocatedBytes() {
+        return loops.allocatedBytes() + busLoops.allocatedBytes();
     }
 
     SharedLog log() {

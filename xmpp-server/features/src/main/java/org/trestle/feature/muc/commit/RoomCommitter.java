@@ -12,6 +12,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.RoomException;
 import org.trestle.feature.muc.store.QuotaCheckingRoomWriter;
 import org.trestle.feature.muc.store.RoomLog;
@@ -96,13 +97,16 @@ public final class RoomCommitter {
      * change takes into account occupants who have just joined through other nodes. {@code done} runs when every
      * reachable node has applied the change.
      */
-    public CompletionStage<Void> changeForAll(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
+    public CompletionStage<Void> changeForAll(
+            Stanza stanza, Endpoint sender, LiveRoom live, Decision decision, Runnable done) {
+        // A locked room admits only its owners, so there is nobody to wait for.
+        FirstAttempt first = live.isLocked() ? this::attemptNow : this::catchUp;
         return start(
                 stanza,
                 sender,
                 decision,
                 done,
-                (request, by, change, finish, completed) -> catchUp(
+                (request, by, change, finish, completed) -> first.run(
                         request,
                         by,
                         change,

@@ -121,8 +121,12 @@ public final class RoomBroadcaster {
             bounce(live, groupMessage);
             return;
         }
-        Message message = history.liveMessage(live, groupMessage, row, archiveId);
+        history.noteMessage(live, row, archiveId);
         RoomRules rules = store.rules(live);
+        if (!rules.areMeetings() && !delivery.hasAudience(live)) {
+            return;
+        }
+        Message message = history.liveMessage(live, groupMessage, row, archiveId);
         if (live.isLarge()) {
             message.prepareBroadcast();
         }
@@ -201,7 +205,9 @@ public final class RoomBroadcaster {
     private void changed(LiveRoom live, PresenceChanged changed, RoomEventSourceStanza origin) {
         Occupant occupant = live.byNickname(changed.nick());
         if (occupant != null) {
-            StanzaFactory presenceFactory = present(live, occupant, changed.codes(), changed.reason());
+            StanzaFactory presenceFactory = delivery.hasAudience(live)
+                    ? present(live, occupant, changed.codes(), changed.reason())
+                    : to -> null;
             delivery.author(changed.codes().isEmpty() ? occupant : null);
             boolean shown = live.isVisible(occupant);
             if (shown) {

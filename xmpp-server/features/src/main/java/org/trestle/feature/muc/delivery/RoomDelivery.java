@@ -200,6 +200,12 @@ final class RoomDelivery {
         return found;
     }
 
+    /** Returns whether any occupant of the room {@linkplain #isServedHere is served here}. */
+    boolean hasAudience(LiveRoom live) {
+        Audience audience = audience(live.occupants());
+        return !audience.here.isEmpty() || !audience.replicated.isEmpty();
+    }
+
     /** Returns whether the occupant is connected to this node, or this node is the standby for its session. */
     boolean isServedHere(Occupant occupant) {
         return endpoints.get(occupant.session()) != null || isReplicatedHere(occupant);

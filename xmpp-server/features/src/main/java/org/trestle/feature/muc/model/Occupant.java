@@ -70,6 +70,11 @@ public record Occupant(
         });
     }
 
+    /** Reads only the real JID from the value of an occupant's row, without copying the presence. */
+    public static Jid decodeJid(byte[] value) {
+        return FORMAT.read(value, in -> Jid.of(in.readUTF()));
+    }
+
     public static Occupant decode(String keySuffix, Row row) {
         int separator = keySuffix.indexOf(SESSION_SEPARATOR);
         String nick = separator < 0 ? keySuffix : keySuffix.substring(0, separator);

@@ -115,14 +115,19 @@ final class RoomIqHandler {
         } else if (get && request.is("query", RoomRegistrationHandler.NAMESPACE)) {
             reply(iq, sender, registration.form(live, requester));
         } else if (request.is("query", RoomRegistrationHandler.NAMESPACE)) {
-            change(iq, sender, outgoing -> registration.submit(store.at(live.address()), request, requester, outgoing));
+            change(
+                    iq,
+                    sender,
+                    live,
+                    outgoing -> registration.submit(store.at(live.address()), request, requester, outgoing));
         } else if (request.is("query", MucElements.ADMIN)) {
             change(
                     iq,
                     sender,
+                    live,
                     outgoing -> adminHandler.set(store.at(live.address()), request, requester, sender.id(), outgoing));
         } else if (request.is("query", MucElements.OWNER)) {
-            change(iq, sender, outgoing -> owner.set(store.at(live.address()), request, requester, outgoing));
+            change(iq, sender, live, outgoing -> owner.set(store.at(live.address()), request, requester, outgoing));
         } else {
             extension(iq, request).handle(new RoomQuery(store, committer, live.address(), iq, sender));
         }
@@ -134,11 +139,12 @@ final class RoomIqHandler {
         Change decide(List<Message> outgoing) throws RoomException;
     }
 
-    private void change(Iq iq, Endpoint sender, Decision decision) {
+    private void change(Iq iq, Endpoint sender, LiveRoom live, Decision decision) {
         List<Message> outgoing = new ArrayList<>();
         committer.changeForAll(
                 iq,
                 sender,
+                live,
                 () -> {
                     outgoing.clear();
                     return decision.decide(outgoing);

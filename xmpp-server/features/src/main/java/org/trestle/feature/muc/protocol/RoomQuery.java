@@ -227,7 +227,8 @@ public final class RoomQuery {
 
     /** Commits a change, and replies when every reachable node has applied it. */
     public void change(Edit edit) {
-        changed = committer.changeForAll(iq, sender, () -> decide(edit), () -> sender.deliver(iq.result(), null));
+        changed = committer.changeForAll(
+                iq, sender, store.at(room), () -> decide(edit), () -> sender.deliver(iq.result(), null));
     }
 
     private @Nullable Change decide(Edit edit) throws RoomException {

@@ -287,7 +287,12 @@ public final class RoomStanzaDispatcher {
                 : () -> formOrInvitation(message, room, sender);
         if (RoomMessageHandler.unlocks(store.at(room), message)) {
             sender.deferAckUntil(committer
-                    .changeForAll(message, sender, () -> messageHandler.unlock(store.at(room), message), () -> {})
+                    .changeForAll(
+                            message,
+                            sender,
+                            store.at(room),
+                            () -> messageHandler.unlock(store.at(room), message),
+                            () -> {})
                     .thenCompose(unlocked -> commit.start()));
         } else if (message.type() == Message.Type.GROUPCHAT) {
             commit.start();

@@ -62,12 +62,17 @@ public final class RoomHistory {
         if (!archiveId.isEmpty()) {
             return message(live, event, archiveId);
         }
-        if (!RoomStore.isTransient(row.key())) {
-            store.archive().forgetImport(live.address());
-        } else if (store.archive().isEnabled(live)) {
+        if (RoomStore.isTransient(row.key()) && store.archive().isEnabled(live)) {
             return message(live, event, "");
         }
         return message(live, event, id(row.version()));
+    }
+
+    /** Notes a new message on every node. If only the history has it, the archive must import the history again. */
+    public void noteMessage(LiveRoom live, Row row, String archiveId) {
+        if (archiveId.isEmpty() && !RoomStore.isTransient(row.key())) {
+            store.archive().forgetImport(live.address());
+        }
     }
 
     private static String id(long version) {

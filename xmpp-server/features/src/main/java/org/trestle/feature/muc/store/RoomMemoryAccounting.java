@@ -159,10 +159,7 @@ public final class RoomMemoryAccounting {
     private Charge price(String address, Entry entry, Row row) {
         return switch (row.table()) {
             case RoomStore.OCCUPANTS ->
-                costModel.occupant(
-                        row.key(),
-                        row.value(),
-                        costModel.ofUser(address, Occupant.decode("", row).jid()));
+                costModel.occupant(row.key(), row.value(), costModel.ofUser(address, Occupant.decodeJid(row.value())));
             case RoomStore.EVENTS ->
                 RoomStore.isTransient(row.key())
                         ? new Charge(entry.payer, Kind.OTHER, 0)

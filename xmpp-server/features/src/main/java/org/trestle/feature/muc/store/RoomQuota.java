@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.cluster.api.Row;
 import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
@@ -329,8 +328,7 @@ public final class RoomQuota {
     private Charge price(Change change, Change.Op op, String room, @Nullable String session) {
         return switch (op.table()) {
             case RoomStore.OCCUPANTS -> {
-                Jid user = Occupant.decode("", new Row(op.table(), op.key(), op.value(), 0))
-                        .jid();
+                Jid user = Occupant.decodeJid(op.value());
                 yield costModel.occupant(op.key(), op.value(), costModel.ofUser(room, user));
             }
             case RoomStore.EVENTS -> {
