@@ -58,6 +58,8 @@ final class ApplyThrottle extends RaftServiceManager {
         field(RaftServiceManager.class, "compactFuture").set(idle, new CompletableFuture<Void>());
         ThreadContext applyThread =
                 (ThreadContext) field(RaftContext.class, "stateContext").get(raft);
+        // Linux shows only 15 characters of a name, in which Atomix's names for its two threads do not differ.
+        applyThread.execute(() -> Thread.currentThread().setName("raft-apply"));
         managerField.set(raft, new ApplyThrottle(raft, applyThread, sessions));
     }
 

@@ -30,12 +30,15 @@ final class GroupCommit {
 
     private final Scheduler raftThread;
     private final LongSupplier nanos;
+    private final Runnable afterRound;
     private final Map<MemberId, Long> lastSubmitted = new HashMap<>();
     private List<Runnable> waiting = new ArrayList<>();
     private @Nullable Scheduled timer;
     private long lastRoundNanos;
 
-    GroupCommit(Scheduler raftThread, LongSupplier nanos) {
+    /** @param afterRound runs when the batches of a round have been appended */
+    GroupCommit(Scheduler raftThread, LongSupplier nanos, Runnable afterRound) {
+        this.afterRound = afterRound;
         this.raftThread = raftThread;
         this.nanos = nanos;
         this.lastRoundNanos = nanos.getAsLong() - MAX_INTERVAL.toNanos();
@@ -71,5 +74,6 @@ final class GroupCommit {
         List<Runnable> round = waiting;
         waiting = new ArrayList<>();
         round.forEach(Runnable::run);
+        afterRound.run();
     }
 }
