@@ -23,6 +23,7 @@ public final class Endpoints {
     // The endpoints of each event loop. Only that loop accesses its set, so visiting all endpoints takes one task per
     // loop.
     private final Map<EventLoop, Set<Endpoint>> byLoop = new ConcurrentHashMap<>();
+    private final Set<Endpoint> components = ConcurrentHashMap.newKeySet();
     private final Set<String> expected = ConcurrentHashMap.newKeySet(2);
     private final AtomicLong modificationCount = new AtomicLong();
     private final Consumer<Endpoint> removed;
@@ -35,6 +36,9 @@ public final class Endpoints {
     /** Registers an endpoint. Must be called before its ID appears in the directory. */
     public void add(Endpoint endpoint) {
         byId.put(endpoint.id(), endpoint);
+        if (endpoint.audience().startsWith(Endpoint.COMPONENT_AUDIENCE)) {
+            components.add(endpoint);
+        }
         invalidateLookups();
         endpoint.onLoop(() -> {
             byLoop.computeIfAbsent(endpoint.loop(), loop -> new HashSet<>()).add(endpoint);
@@ -88,6 +92,7 @@ public final class Endpoints {
     /** Unregisters an endpoint. Runs on the endpoint's event loop. */
     public void remove(Endpoint endpoint) {
         byId.remove(endpoint.id(), endpoint);
+        components.remove(endpoint);
         invalidateLookups();
         Set<Endpoint> onLoop = byLoop.get(endpoint.loop());
         if (onLoop != null) {
@@ -113,13 +118,10 @@ public final class Endpoints {
         return byId.get(id);
     }
 
-    /**
-     * Returns an open endpoint whose {@link Endpoint#audience} equals the given key, or null if there is none. The
-     * server tracks the presence that it has delivered to an endpoint under this key. All connections of one component
-     * share one key.
-     */
-    public @Nullable Endpoint ofAudience(String audience) {
-        for (Endpoint endpoint : byId.values()) {
+    /** Returns an open connection of a component, or null if this node has none. */
+    public @Nullable Endpoint ofComponent(String domain) {
+        String audience = Endpoint.COMPONENT_AUDIENCE + domain;
+        for (Endpoint endpoint : components) {
             if (endpoint.isOpen() && endpoint.audience().equals(audience)) {
                 return endpoint;
             }

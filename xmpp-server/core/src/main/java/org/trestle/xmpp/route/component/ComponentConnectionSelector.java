@@ -86,9 +86,7 @@ final class ComponentConnectionSelector {
      * or bounced.
      */
     private void routeWithoutConnection(String domain, Envelope envelope) {
-        Endpoint draining = reconnectBuffer.isReconnecting(domain)
-                ? endpoints.ofAudience(Endpoint.COMPONENT_AUDIENCE + domain)
-                : null;
+        Endpoint draining = reconnectBuffer.isReconnecting(domain) ? endpoints.ofComponent(domain) : null;
         boolean delivered =
                 draining != null && delivery.deliverLocally(draining, RecipientSelectionMode.ONLY, envelope);
         if (!delivered && !reconnectBuffer.buffer(domain, envelope)) {
