@@ -292,7 +292,7 @@ public final class RoomBroadcaster {
 
     private static OccupantPresenceCache.CachedPresence cachedPresence(LiveRoom live, Room room, Occupant occupant) {
         Affiliation affiliation = room.affiliation(occupant.jid());
-        Element id = OccupantIds.element(room.occupantId(occupant));
+        Element id = OccupantIds.element(live.occupantId(room, occupant));
         Payload[] existingPresence = new Payload[2];
         for (int i = 0; i < existingPresence.length; i++) {
             Element item = item(occupant, affiliation, i == 0, Reason.NONE, NOT_RENAMED);
@@ -378,7 +378,7 @@ public final class RoomBroadcaster {
             Presence.Type type) {
         boolean open = room != null && room.config().nonAnonymous();
         FullJid from = live.occupantJid(occupant.nick());
-        Element id = room == null ? null : OccupantIds.element(room.occupantId(occupant));
+        Element id = room == null ? null : OccupantIds.element(live.occupantId(room, occupant));
         // The three variants of the presence payload: for the occupant itself, for recipients who may see its real JID,
         // and for all other recipients.
         @Nullable Payload[] payloads = new Payload[3];

@@ -23,10 +23,10 @@ public final class LiveRoom {
 
     private record OccupantIndex(Map<String, Occupant> byKey, Map<String, Occupant> bySession) {}
 
-    private record LastSender(String salt, Jid jid, long identity, String id) {}
+    private record CachedId(String salt, Jid jid, long identity, String id) {}
 
     private final BareJid address;
-    private volatile @Nullable LastSender lastSender;
+    private final Map<String, CachedId> occupantIds = new ConcurrentHashMap<>(2);
     private volatile @Nullable Room room;
     private volatile OccupantIndex occupantIndex = new OccupantIndex(Map.of(), Map.of());
     /** The key suffixes of the history rows, oldest first. */
@@ -99,20 +99,19 @@ public final class LiveRoom {
         return address.withResource(nick);
     }
 
-    /**
-     * Returns the sender's {@linkplain Room#occupantId occupant ID}. The last result is cached, because consecutive messages
-     * often have the same sender.
-     */
-    public String senderOccupantId(Room known, Occupant sender) {
-        LastSender last = lastSender;
-        if (last == null
-                || !last.jid.equals(sender.jid())
-                || last.identity != sender.identity()
-                || !last.salt.equals(known.salt())) {
-            last = new LastSender(known.salt(), sender.jid(), sender.identity(), known.occupantId(sender));
-            lastSender = last;
+    /** Returns the {@linkplain Room#occupantId occupant ID}, which is cached until the session leaves the room. */
+    public String occupantId(Room known, Occupant occupant) {
+        CachedId cached = occupantIds.get(occupant.session());
+        if (cached == null
+                || !cached.jid.equals(occupant.jid())
+                || cached.identity != occupant.identity()
+                || !cached.salt.equals(known.salt())) {
+            cached = new CachedId(known.salt(), occupant.jid(), occupant.identity(), known.occupantId(occupant));
+            if (occupantOf(occupant.session()) != null) {
+                occupantIds.put(occupant.session(), cached);
+            }
         }
-        return last.id;
+        return cached.id;
     }
 
     /** Returns the stored state of the room, or null if the room does not exist. */
@@ -225,6 +224,7 @@ public final class LiveRoom {
         byKey.values().forEach(each -> bySession.put(each.session(), each));
         occupantIndex = new OccupantIndex(Collections.unmodifiableMap(byKey), bySession);
         recentMessages.keySet().retainAll(bySession.keySet());
+        occupantIds.keySet().retainAll(bySession.keySet());
     }
 
     /**

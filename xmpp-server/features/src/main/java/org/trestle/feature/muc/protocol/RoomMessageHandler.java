@@ -111,7 +111,7 @@ final class RoomMessageHandler {
         GroupMessage event = new GroupMessage(
                 sender.nick(),
                 session,
-                live.senderOccupantId(room, sender),
+                live.occupantId(room, sender),
                 id == null ? "" : id,
                 lang == null ? "" : lang,
                 content,

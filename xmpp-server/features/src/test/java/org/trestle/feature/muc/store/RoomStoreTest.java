@@ -79,7 +79,7 @@ final class RoomStoreTest {
                             new byte[0],
                             0,
                             identity);
-                    assertEquals(room.occupantId(who), live.senderOccupantId(room, who));
+                    assertEquals(room.occupantId(who), live.occupantId(room, who));
                 }
             }
         }
