@@ -2,6 +2,7 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.FederatedNetwork.await;
 import static org.trestle.server.FederationTest.chat;
 
@@ -9,6 +10,7 @@ import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.server.FederatedNetwork.Site;
 
 /** Tests that stanzas between two clusters arrive exactly once and in order when a node of either is lost or stopped. */
@@ -90,6 +92,33 @@ final class FederationFailoverTest {
     void theReceivingNodeIsLost() throws Exception {
         expectAllChats(() -> b.lose(0));
         assertEquals(1, b.counted("resumed"));
+    }
+
+    @Test
+    void aFencedNodeLeavesTheStanzasBehindAFailedCommitToTheResumedStream() throws Exception {
+        await(b.cluster.node(0).accounts.add("bob@b.test", "secret", false));
+        NodeId receiving = b.cluster.node(0).id;
+        try (Wire alice = a.client(0, "alice");
+                Wire bob = b.available(2, "bob")) {
+            connectFirstNodes(bob);
+            b.cluster.log().stall(receiving);
+            alice.send(chat("bob@b.test/r", "archived")
+                    + "<message to='bob@b.test/r' type='headline'><body>direct</body></message>");
+            FederatedNetwork.awaitCondition(
+                    "the direct message waits for the commit",
+                    () -> b.counted("stanza-received") == 3 && b.cluster.log().held(receiving) > 0);
+
+            network.refusals.set(Integer.MAX_VALUE);
+            b.cluster.node(0).serve(false);
+            b.status(0);
+            b.cluster.log().failHeld(receiving);
+            b.status(0);
+            b.status(0);
+            network.refusals.set(0);
+
+            String received = bob.until("^.*<body>direct<").group();
+            assertTrue(received.contains("<body>archived<"), received);
+        }
     }
 
     @Test

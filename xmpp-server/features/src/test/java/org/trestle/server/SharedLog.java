@@ -127,6 +127,15 @@ final class SharedLog {
         }
     }
 
+    /** All waiting commands fail without effect, and the node is no longer stalled. */
+    void failHeld(NodeId node) {
+        synchronized (lock) {
+            for (Held each : stalled.remove(node)) {
+                each.result.completeExceptionally(new ClusterUnavailableException("no quorum"));
+            }
+        }
+    }
+
     /** The commands of a stalled node reach the log, followed by those that their results cause. */
     void release(NodeId node) {
         synchronized (lock) {

@@ -123,6 +123,7 @@ public final class Federation implements FederationAdminOperations {
                         settings.buffers(),
                         worker),
                 host.context(),
+                cluster::self,
                 host.isAccountDomain(),
                 new InboundLimiter(() -> policy, timers::nanos),
                 new ReplicatedHandledStanzaCounts(cluster, loop, standby::replicateCount),

@@ -3,8 +3,12 @@ package org.trestle.feature.federation.session;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.auth.keys.Hmac;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
@@ -39,8 +43,19 @@ final class FederatedStanzaSender extends Endpoint {
         this.address = address;
         this.numbered = numbered;
         this.stanzas = stanzas;
-        this.inbound = new EndpointStanzaSequencerAdapter(
-                this, stanza -> context.router().route(stanza, this), stanzas::pending);
+        this.inbound = new EndpointStanzaSequencerAdapter(this, this::route, stanzas::pending);
+    }
+
+    /**
+     * Routes a stanza unless the peer will resend it. An earlier stanza may then have failed without an error, and this
+     * one would overtake it. In an archive it would also make the earlier one look like a duplicate.
+     */
+    private void route(Stanza stanza) {
+        if (willResend()) {
+            stanzas.abortSuperseded();
+        } else {
+            context().router().route(stanza, this);
+        }
     }
 
     /**
@@ -96,6 +111,16 @@ final class FederatedStanzaSender extends Endpoint {
         if (!order().track(written)) {
             stanzas.deferAckUntil(written);
         }
+    }
+
+    @Override
+    public CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
+        if (willResend()) {
+            return CompletableFuture.failedFuture(
+                    new ClusterUnavailableException("this node no longer serves the stream; nothing was written"));
+        }
+        return tables.awaitOutcome(
+                isResumable() ? tables.commitInEpoch(stanzas.node(), change) : tables.commit(change));
     }
 
     @Override

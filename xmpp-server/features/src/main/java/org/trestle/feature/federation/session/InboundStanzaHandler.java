@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.BoundedMap;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.feature.federation.policy.DomainPair;
@@ -178,6 +179,19 @@ final class InboundStanzaHandler {
             superseded = true;
         }
         return superseded;
+    }
+
+    /** Closes a superseded stream, so that the peer resumes it. The connection may still be dispatching its input. */
+    void abortSuperseded() {
+        services.execute(() -> {
+            if (connection.isOpen()) {
+                connection.abort("this node has lost its lease");
+            }
+        });
+    }
+
+    NodeId node() {
+        return services.self().get();
     }
 
     /** Runs {@code task} when the stanzas received so far would survive a failure of this node. */

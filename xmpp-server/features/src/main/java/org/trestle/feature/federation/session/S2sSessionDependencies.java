@@ -5,6 +5,8 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 import org.trestle.feature.federation.connect.S2sConnectionDependencies;
 import org.trestle.feature.federation.policy.FederationPolicy;
@@ -19,6 +21,7 @@ import org.trestle.xmpp.endpoint.EndpointContext;
 public record S2sSessionDependencies(
         S2sConnectionDependencies connections,
         EndpointContext endpoints,
+        Supplier<NodeId> self,
         Predicate<String> isAccountDomain,
         InboundLimiter limiter,
         ReplicatedHandledStanzaCounts counts,
