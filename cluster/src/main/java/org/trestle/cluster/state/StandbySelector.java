@@ -1,5 +1,6 @@
 package org.trestle.cluster.state;
 
+import java.util.regex.Pattern;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
@@ -26,6 +27,9 @@ import org.trestle.cluster.api.Tables;
 public final class StandbySelector implements StandbyAssignment {
     /** The key prefix of standby records. It is part of the released storage format and must not change. */
     private static final String PREFIX = "heir/";
+
+    private static final Pattern NODE = Pattern.compile("[0-9a-f]{16}");
+    private static final Pattern EPOCH = Pattern.compile("[0-9]{1,18}");
 
     private final ClusterState state;
     private final Tables tables;
@@ -69,7 +73,7 @@ public final class StandbySelector implements StandbyAssignment {
     static @Nullable Standby read(@Nullable Row row) {
         String[] fields =
                 row == null ? new String[0] : new String(row.value(), StandardCharsets.US_ASCII).split(" ", -1);
-        return fields.length == 2 && fields[0].matches("[0-9a-f]{16}") && fields[1].matches("[0-9]{1,18}")
+        return fields.length == 2 && NODE.matcher(fields[0]).matches() && EPOCH.matcher(fields[1]).matches()
                 ? new Standby(new NodeId(fields[0]), Long.parseLong(fields[1]))
                 : null;
     }

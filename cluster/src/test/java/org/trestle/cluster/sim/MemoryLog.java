@@ -68,6 +68,8 @@ final class MemoryLog implements ReplicatedLog {
     private final List<Consumer<LogStatus>> listeners = new CopyOnWriteArrayList<>();
     private Part part = Part.FOLLOWER;
     private @Nullable NodeId leader;
+    private List<Member> votersSource = List.of();
+    private List<NodeId> voters = List.of();
     private long commit;
     private long electionDue;
     private long lastLeaderContact;
@@ -213,7 +215,12 @@ final class MemoryLog implements ReplicatedLog {
     // ---- elections
 
     List<NodeId> voters() {
-        return applier.members().stream().filter(Member::voting).map(Member::id).toList();
+        List<Member> now = applier.members();
+        if (now != votersSource) {
+            votersSource = now;
+            voters = now.stream().filter(Member::voting).map(Member::id).toList();
+        }
+        return voters;
     }
 
     private List<NodeId> others() {

@@ -1,5 +1,11 @@
 package org.trestle.deploy.simulation;
 
+import java.util.ArrayList;
+import java.util.List;
+import java.time.Duration;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.io.IOException;
 import ch.qos.logback.classic.Level;
 import java.util.Locale;
 import java.util.Map;
@@ -10,11 +16,14 @@ import org.trestle.deploy.simulation.loader.Defect;
 
 /** Runs many seeds of the simulation, or prints the trace of one. */
 public final class Campaign {
-    private static final int PROGRESS_SEEDS = 1_000;
+    private static final int PROGRESS_SEEDS = Integer.getInteger("trestle.progress", 1_000);
+
+    /** The directory that receives the trace of each seed that fails, or an empty string. */
+    private static final String TRACES = System.getProperty("trestle.traces", "");
 
     private Campaign() {}
 
-    public static void main(String[] arguments) throws ReflectiveOperationException {
+    public static void main(String[] arguments) throws ReflectiveOperationException, IOException {
         boolean isTrace = arguments.length > 0 && arguments[0].equals("trace");
         if (arguments.length < 2 || arguments.length > 3) {
             System.err.println(
@@ -43,18 +52,26 @@ public final class Campaign {
                 failed++;
                 System.out.println("seed " + outcome.seed() + " " + outcome.faults() + " FAILS: "
                         + outcome.problems().get(0));
+                saveTrace(simulator, outcome.seed(), defect);
             }
             if (done % PROGRESS_SEEDS == 0 || done == count) {
                 System.out.printf(
                         Locale.ROOT,
-                        "seeds %d to %d: %d failed, %d events checked; seeds with a documented exception: %s%n",
+                        "seeds %d to %d: %d failed, %d events checked in %d s of CPU time; seeds with a documented exception: %s%n",
                         first,
                         outcome.seed(),
                         failed,
-                        events,
-                        exceptions);
+                        events, ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO).toSeconds(), exceptions);
             }
         }
         System.exit(failed == 0 ? 0 : 1);
+    }
+
+    private static void saveTrace(Simulator simulator, long seed, String defect) throws IOException {
+        if (!TRACES.isEmpty()) {
+            List<String> lines = new ArrayList<>();
+            simulator.run(seed, defect, lines::add);
+            Files.write(Files.createDirectories(Path.of(TRACES)).resolve(seed + ".txt"), lines);
+        }
     }
 }

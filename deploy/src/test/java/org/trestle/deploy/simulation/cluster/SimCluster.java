@@ -1,5 +1,6 @@
 package org.trestle.deploy.simulation.cluster;
 
+import java.nio.charset.StandardCharsets;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import java.net.ConnectException;
@@ -180,10 +181,17 @@ public final class SimCluster implements RemoteServerDialer {
         remote.nodes.stream()
                 .filter(each -> each.host() == ((SimLoop) loop).host())
                 .forEach(each -> each.own(socket));
+        trace(socket, ((SimLoop) loop).host().name() + " > " + node);
+        trace(socket.peer(), ((SimLoop) loop).host().name() + " < " + node);
         SimChannel channel = new SimChannel(socket);
         channel.config().setAutoRead(false);
         CompletableFuture<Channel> registered = new CompletableFuture<>();
         loop.register(channel).addListener(done -> registered.complete(channel));
         return registered;
+    }
+
+    private void trace(SimSocket socket, String direction) {
+        socket.observe(
+                bytes -> world.trace(() -> "  s2s " + direction + " " + new String(bytes, StandardCharsets.UTF_8)));
     }
 }

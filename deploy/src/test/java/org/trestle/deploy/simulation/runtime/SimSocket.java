@@ -15,6 +15,7 @@ public final class SimSocket {
     private final SimWire output;
     private SimSocket peer = this;
     private @Nullable Reader reader;
+    private @Nullable Consumer<byte[]> observer;
     private boolean closed;
 
     private SimSocket(World world) {
@@ -37,7 +38,15 @@ public final class SimSocket {
         reader = newReader;
     }
 
+    /** Passes everything that is written to this end to {@code tracer}. */
+    public void observe(Consumer<byte[]> tracer) {
+        observer = tracer;
+    }
+
     public void write(byte[] bytes) {
+        if (observer != null) {
+            observer.accept(bytes);
+        }
         send(target -> target.read(bytes));
     }
 

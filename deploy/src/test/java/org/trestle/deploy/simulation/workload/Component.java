@@ -20,6 +20,9 @@ final class Component extends Peer {
 
     private final Inbox inbox;
 
+    /** Whether the server may be writing stanzas to this connection. */
+    private boolean hasSentHandshake;
+
     Component(World world, History history, SimCluster cluster, Inbox inbox) {
         super(world, history, cluster, NAME);
         this.inbox = inbox;
@@ -47,6 +50,7 @@ final class Component extends Peer {
             byte[] digest = MessageDigest.getInstance("SHA-1")
                     .digest((header.attribute("id") + SECRET).getBytes(StandardCharsets.UTF_8));
             write("<handshake>" + HexFormat.of().formatHex(digest) + "</handshake>");
+            hasSentHandshake = true;
         } catch (NoSuchAlgorithmException missing) {
             throw new IllegalStateException(missing);
         }
@@ -74,9 +78,10 @@ final class Component extends Peer {
 
     @Override
     void disconnected(String reason) {
-        if (online && !isStopped()) {
+        if (hasSentHandshake && !isStopped()) {
             history.record(name, node(), EventType.LOSES, reason);
         }
+        hasSentHandshake = false;
     }
 
     /** A component that gives up on a node before the node is fenced loses what that node still writes to it. */
