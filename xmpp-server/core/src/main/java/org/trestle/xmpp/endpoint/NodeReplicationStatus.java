@@ -25,7 +25,8 @@ public interface NodeReplicationStatus {
 
     /**
      * Runs {@code task} on the endpoint's event loop once the other nodes have acknowledged everything that this node
-     * has sent so far, so that a crash of this node can no longer lose it.
+     * has sent so far, so that a crash of this node can no longer lose it. For a resumable endpoint, that includes its
+     * stanzas that are buffered for a failover.
      */
     void whenSafe(Endpoint endpoint, Runnable task);
 }

@@ -330,9 +330,22 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     @Override
     public void whenSafe(Endpoint endpoint, Runnable task) {
         if (hasStandby()) {
-            barrier.await(() -> endpoint.onLoop(task));
+            barrier.await(() -> endpoint.onLoop(() -> whenForwarded(endpoint, task)));
         } else {
             task.run();
+        }
+    }
+
+    /**
+     * Also waits for the endpoint's stanzas that are buffered for a recipient's failover. They exist only on this node, so
+     * their sender must resend them if it continues on another node. Otherwise its later stanzas would overtake them.
+     */
+    private void whenForwarded(Endpoint endpoint, Runnable task) {
+        CompletionStage<?> forwarded = endpoint.isResumable() ? router.awaitForwarded(endpoint.sequenceId()) : null;
+        if (forwarded == null) {
+            task.run();
+        } else {
+            forwarded.thenRun(() -> endpoint.onLoop(() -> whenSafe(endpoint, task)));
         }
     }
 

@@ -1,5 +1,8 @@
 package org.trestle.xmpp.session;
 
+import org.jspecify.annotations.Nullable;
+import java.util.concurrent.CompletionStage;
+import java.util.List;
 import java.time.Instant;
 import java.util.Set;
 import org.trestle.cluster.api.Binding;
@@ -18,6 +21,16 @@ public interface FailoverRouting {
      * this node, and when its migration has failed.
      */
     void releaseBuffered(Binding session);
+
+    /**
+     * Returns a stage that completes when the stanzas that this node buffers for a failover, and that have this sequence
+     * ID, have reached their recipients' nodes. Returns null if there are none. Copies do not count. Thread-safe.
+     */
+    @Nullable
+    CompletionStage<?> awaitForwarded(String sequenceId);
+
+    /** Returns the sessions for whose failover this node buffers stanzas. Thread-safe. */
+    List<Binding> bufferedRecipients();
 
     /**
      * Returns the sequence number of the session's last room message in the log, or 0 if none is known. Runs on the

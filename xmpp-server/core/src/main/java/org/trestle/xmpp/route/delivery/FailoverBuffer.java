@@ -1,5 +1,6 @@
 package org.trestle.xmpp.route.delivery;
 
+import org.trestle.xmpp.session.FailoverRouting;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -50,12 +51,16 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     private static final class SessionQueue {
         final Queue<BufferedStanza> all = new ArrayDeque<>();
         final Set<Jid> messageSenders = new HashSet<>();
+        final Set<String> sequenceIds = new HashSet<>();
         final CompletableFuture<Void> released = new CompletableFuture<>();
-        final String account;
+
+        /** Completes when other nodes have also acknowledged the released stanzas. */
+        final CompletableFuture<Void> forwarded = new CompletableFuture<>();
+        final Binding recipient;
         long bytes;
 
-        SessionQueue(String account) {
-            this.account = account;
+        SessionQueue(Binding recipient) {
+            this.recipient = recipient;
         }
     }
 
@@ -75,6 +80,9 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     private final Function<Jid, List<Jid>> sendersOf;
     private final Listener listener;
     private final Map<EventExecutor, LoopBuffer> buffersByLoop = new ConcurrentHashMap<>();
+
+    /** For each sequence ID with buffered stanzas, a stage that completes when they have all been forwarded. */
+    private final Map<String, CompletableFuture<Void>> unforwarded = new ConcurrentHashMap<>();
 
     /**
      * @param isIncoming whether a session is migrating to this node
@@ -129,7 +137,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
             bus.returnFramesNow(); // Buffer the older stanzas that the node bus could not deliver first.
         }
         LoopBuffer loopBuffer = buffersByLoop.getOrDefault(loop, new LoopBuffer());
-        SessionQueue queue = loopBuffer.bySession.getOrDefault(to.session(), new SessionQueue(to.account()));
+        SessionQueue queue = loopBuffer.bySession.getOrDefault(to.session(), new SessionQueue(to));
         int size = envelope.stanza().footprint();
         long maxLoopBytes = envelope.priority().shareOf(MAX_LOOP_BYTES);
         RoutingCharge charge = loopBuffer.bytes + size > maxLoopBytes
@@ -150,6 +158,11 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
                         .computeIfAbsent(sender, first -> new LinkedHashSet<>())
                         .add(queue);
             }
+        }
+        String sequenceId = envelope.sequenceId();
+        if (!sequenceId.isEmpty() && recipient != RecipientSelectionMode.EACH && queue.sequenceIds.add(sequenceId)) {
+            CompletableFuture<Void> all = unforwarded.merge(sequenceId, queue.forwarded, CompletableFuture::allOf);
+            all.thenRun(() -> unforwarded.remove(sequenceId, all));
         }
         loopBuffer.bySession.put(to.session(), queue);
         buffersByLoop.put(loop, loopBuffer);
@@ -203,6 +216,24 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
             redeliver(of, each.recipient, each.envelope);
         }
         buffered.released.complete(null);
+        if (!buffered.sequenceIds.isEmpty()) {
+            bus.onAcknowledged(() -> buffered.forwarded.complete(null));
+        }
+    }
+
+    /** See {@link FailoverRouting#awaitForwarded}. */
+    @Nullable
+    CompletionStage<?> awaitForwarded(String sequenceId) {
+        CompletableFuture<Void> stage = unforwarded.get(sequenceId);
+        return stage == null || stage.isDone() ? null : stage;
+    }
+
+    /** Returns the sessions for which stanzas are buffered. Thread-safe. */
+    List<Binding> recipients() {
+        return buffersByLoop.values().stream()
+                .flatMap(loopBuffer -> loopBuffer.bySession.values().stream())
+                .map(queue -> queue.recipient)
+                .toList();
     }
 
     /**
@@ -213,7 +244,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         LoopBuffer loopBuffer = buffersByLoop.isEmpty() ? null : buffersByLoop.get(loop);
         if (loopBuffer != null) {
             for (SessionQueue queue : loopBuffer.bySender.getOrDefault(sender, Set.of())) {
-                if (account.test(queue.account)) {
+                if (account.test(queue.recipient.account())) {
                     return queue.released;
                 }
             }

@@ -1,5 +1,8 @@
 package org.trestle.xmpp.route.delivery;
 
+import org.jspecify.annotations.Nullable;
+import java.util.concurrent.CompletionStage;
+import java.util.List;
 import java.time.Instant;
 import java.util.Set;
 import java.util.function.ToIntFunction;
@@ -51,6 +54,16 @@ public final class FailoverRouter implements FailoverRouting {
     @Override
     public void releaseBuffered(Binding session) {
         failoverBuffer.releaseAll(session);
+    }
+
+    @Override
+    public @Nullable CompletionStage<?> awaitForwarded(String sequenceId) {
+        return failoverBuffer.awaitForwarded(sequenceId);
+    }
+
+    @Override
+    public List<Binding> bufferedRecipients() {
+        return failoverBuffer.recipients();
     }
 
     @Override
