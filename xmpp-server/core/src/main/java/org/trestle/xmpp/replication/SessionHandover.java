@@ -79,8 +79,8 @@ public final class SessionHandover {
     private final Map<NodeId, Long> refusedAt = new ConcurrentHashMap<>();
 
     /**
-     * The sessions of failed nodes that await takeover by this node, which has their only replica. They end unless
-     * another node adopts them before this node stops.
+     * The sessions of failed nodes for which this node has the only replica, or buffers stanzas. Those are lost unless
+     * another node adopts the sessions before this node stops.
      */
     private final Map<String, Binding> orphaned = new ConcurrentHashMap<>();
 
@@ -184,10 +184,16 @@ public final class SessionHandover {
     }
 
     /**
-     * Asks other nodes to adopt the sessions of failed nodes whose replicas are here. Also checks whether the sessions
+     * Asks other nodes to adopt the sessions of failed nodes that depend on this node. Also checks whether the sessions
      * that have moved away have been restored on their new nodes. Called a few times per second.
      */
     public void step() {
+        for (Binding buffered : replicator.router().bufferedRecipients()) {
+            Binding now = cluster.directory().binding(buffered.account(), buffered.resource());
+            if (now != null && now.waiting() && canMoveDetached()) {
+                orphaned.put(now.session(), now);
+            }
+        }
         orphaned.values().removeIf(binding -> !isUnchanged(binding));
         for (Binding binding : orphaned.values()) {
             if (canMoveDetached() && inFlight.size() < MAX_IN_FLIGHT && inFlight.add(binding.session())) {
@@ -245,7 +251,7 @@ public final class SessionHandover {
                 .toList();
     }
 
-    /** Returns the number of sessions of failed nodes that still await takeover by this node. */
+    /** Returns the number of sessions of failed nodes that still depend on this node. */
     public int orphanedCount() {
         return (int) orphaned.values().stream().filter(this::isUnchanged).count();
     }
