@@ -77,6 +77,7 @@ final class SessionReplicaConverter {
                         clientCount,
                         context.endpoint().timers().now());
         ReplicaWriter.of(session).restore(replica);
+        session.continueOrderAfterMove();
         stream.enableRestored(Duration.ofSeconds(state.resumptionSeconds()), clientCount != null);
 
         context.failover().restorePresenceSenders(session, replica.presenceSenders());

@@ -391,6 +391,11 @@ public final class ClientSession extends Endpoint {
         });
     }
 
+    /** Keeps the client's next stanzas behind those that it has sent on the session's previous node. */
+    public void continueOrderAfterMove() {
+        order.continueFromOtherNode();
+    }
+
     /** Returns whether the session has moved to this node and its state has not been restored yet. Thread-safe. */
     public boolean isRestoring() {
         return lifecycle.phase() == Phase.RESTORING;

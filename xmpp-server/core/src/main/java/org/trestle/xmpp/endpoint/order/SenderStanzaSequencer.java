@@ -127,6 +127,16 @@ public final class SenderStanzaSequencer {
         queue.add(new Deferred(stanza, sender, sender.defer(stanza, handled), handled, new ArrayList<>(0)));
     }
 
+    /**
+     * Called when the stream continues one of another node. The stanzas that were committed there may not have been applied
+     * everywhere yet, so the first stanza for the bus waits for a confirmation.
+     */
+    public void continueFromOtherNode() {
+        logKeys = ALL_KEYS;
+        logIndex = paths.appliedIndex();
+        logAddressees = null;
+    }
+
     /** Returns the position of the stanza being handled if it had to wait, and otherwise null. */
     public @Nullable StreamPosition deferredPosition() {
         return current == null ? null : current.position;

@@ -114,6 +114,9 @@ final class InboundStanzaHandler {
         sequenceId = key;
         received = count;
         resending = resumed;
+        if (resumed) {
+            order.continueFromOtherNode();
+        }
     }
 
     /**
