@@ -286,6 +286,12 @@ public final class ClientSession extends Endpoint {
         return guard != null && guard.isOvertaken(stanza, hops);
     }
 
+    /** Returns whether a numbered stanza for the replaced session arrives after a later one. Runs on the event loop. */
+    public boolean isResentLate(String sequenceId, int number) {
+        RebindOrderGuard guard = rebindGuard;
+        return guard != null && guard.isResentLate(sequenceId, number);
+    }
+
     // The following methods support replication and migration between nodes.
 
     @Override

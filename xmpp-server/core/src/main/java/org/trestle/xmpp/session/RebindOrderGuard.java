@@ -24,6 +24,9 @@ final class RebindOrderGuard {
     /** The lowest hop count seen from each sender. */
     private final Map<Jid, Integer> minHopsBySender = new HashMap<>();
 
+    /** The highest sequence number seen for each sequence ID. */
+    private final Map<String, Integer> highestNumbers = new HashMap<>();
+
     private final long expiryNanos;
 
     /**
@@ -54,6 +57,21 @@ final class RebindOrderGuard {
         }
         if (shortest == null ? minHopsBySender.size() < MAX_SENDERS : path < shortest) {
             minHopsBySender.put(from, path);
+        }
+        return false;
+    }
+
+    /**
+     * Returns whether a stanza with a higher sequence number has already arrived. Hop counts miss that if the sender has
+     * moved too, and itself resends a stanza that was in flight to the previous session.
+     */
+    boolean isResentLate(String sequenceId, int number) {
+        Integer highest = highestNumbers.get(sequenceId);
+        if (highest != null && number - highest < 0) {
+            return true;
+        }
+        if (highest != null || highestNumbers.size() < MAX_SENDERS) {
+            highestNumbers.put(sequenceId, number);
         }
         return false;
     }

@@ -93,7 +93,7 @@ public final class FailoverRouter implements FailoverRouting {
         } else {
             // The hop count of 1 marks the message as already routed. It got its stanza ID and its carbon copies the
             // first time, and must not get them again.
-            rerouter.reroute(new Envelope(undelivered.withDelayStamp(message, at), null, 1), session);
+            rerouter.reroute(new Envelope(UndeliveredStanzaPolicy.withDelayStamp(message, at), null, 1), session);
         }
     }
 }

@@ -1,5 +1,7 @@
 package org.trestle.xmpp.route.delivery;
 
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -214,9 +216,18 @@ public final class StanzaDispatcher {
             skipped(endpoint, envelope);
             return;
         }
-        if (presence != null
-                && presence.type() == Presence.Type.AVAILABLE
-                && presenceTracker.refuses(presence, envelope, endpoint)) {
+        if (envelope.sequenceNumber() != 0
+                && endpoint instanceof ClientSession session
+                && session.isResentLate(envelope.session(), envelope.sequenceNumber())) {
+            // Treat the stanza as if this node had rerouted it from the previous session.
+            if (stanza instanceof Message message) {
+                stanza = UndeliveredStanzaPolicy.withDelayStamp(message, session.since());
+            } else if (stanza instanceof Iq iq && iq.isRequest()) {
+                overtaken(recipient, stanza);
+                return;
+            }
+        }
+        if (presence != null && presence.type() == Presence.Type.AVAILABLE && presenceTracker.refuses(presence, envelope, endpoint)) {
             refuse(endpoint, envelope);
             return;
         }

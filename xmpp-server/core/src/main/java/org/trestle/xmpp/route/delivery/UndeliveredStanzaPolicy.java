@@ -75,7 +75,7 @@ public final class UndeliveredStanzaPolicy {
     }
 
     /** Adds a delay stamp (XEP-0203), unless the message already has one. */
-    Message withDelayStamp(Message message, Instant at) {
+    static Message withDelayStamp(Message message, Instant at) {
         Jid to = message.to();
         if (to == null || message.isError() || message.child("delay", DELAY) != null) {
             return message;

@@ -170,7 +170,7 @@ final class ResourceBinder {
         }
         String id = DeviceNames.sessionId(cluster.self() + "." + names.of(8), jid, claim.stream.credential());
         ClientSession session = sessions.create(id, jid, claim.stream, SessionLifecycle.Phase.BINDING);
-        if (previous != null && !previous.node().equals(cluster.self())) {
+        if (previous != null && (previous.waiting() || !previous.node().equals(cluster.self()))) {
             session.guardOrderAfterRebind();
         }
         sessions.register(session);
