@@ -114,11 +114,19 @@ final class SessionMigration implements RemoteResumption {
         return locate(knownBinding, deadlineNanos)
                 .thenCompose(from -> from.isEmpty()
                         ? CompletableFuture.completedFuture(from)
-                        : cluster.directory()
-                                .move(from.get())
+                        : submitMove(from.get())
                                 .thenCompose(moved -> moved.isEmpty() && isAtAnotherNode(knownBinding)
                                         ? retryShortly(() -> moveHere(knownBinding, deadlineNanos))
                                         : CompletableFuture.completedFuture(moved)));
+    }
+
+    /**
+     * Commits a move. Only from now on can other nodes know of it, and send the session's stanzas here. A stanza that arrives
+     * earlier belongs to the session's current node, and would be overtaken if it were buffered here.
+     */
+    private CompletionStage<Optional<Binding>> submitMove(Binding from) {
+        endpoints.setExpected(from.session(), true);
+        return cluster.directory().move(from);
     }
 
     private boolean isAtAnotherNode(Binding knownBinding) {
@@ -137,7 +145,7 @@ final class SessionMigration implements RemoteResumption {
                 new DisconnectedPlaceholderStream(loop),
                 from,
                 null,
-                () -> cluster.directory().move(from));
+                () -> submitMove(from));
     }
 
     private CompletionStage<ResumeResult> migrate(
@@ -151,7 +159,7 @@ final class SessionMigration implements RemoteResumption {
         if (incoming.putIfAbsent(session.id(), now) != null) {
             return CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
-        endpoints.setExpected(session.id(), true);
+        
         CompletableFuture<ResumeResult> result = new CompletableFuture<>();
         // The move of an earlier attempt that had timed out may take effect first, and make this one fail.
         CompletionStage<Optional<Binding>> requested = move.get();

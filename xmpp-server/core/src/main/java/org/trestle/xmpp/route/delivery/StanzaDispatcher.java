@@ -311,7 +311,9 @@ public final class StanzaDispatcher {
             return;
         }
         Binding moved = envelope.hops() > Envelope.MAX_HOPS ? null : movedSession(endpoint, tried, envelope.stanza());
-        if (moved == null || !deliverTo(moved, recipient, envelope.nextHop())) {
+        // The next node counts the hop of a frame, so forwarding one must not count twice.
+        boolean isFrame = moved != null && !isLocal(moved.node()) && envelope.source() instanceof OtherNodeStanzaSource;
+        if (moved == null || !deliverTo(moved, recipient, isFrame ? envelope : envelope.nextHop())) {
             endpointEnded(endpoint, recipient, envelope);
         }
     }
