@@ -149,7 +149,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
         } else {
             // There is no replica yet. First process the remaining frames from the lost node, because they may contain
             // the session's first snapshot.
-            cluster.bus().whenDrained(before.node(), () -> takeOver(after));
+            store.whenDrained(before.node(), () -> takeOver(after));
         }
     }
 
@@ -169,8 +169,8 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
 
     @Override
     public void nodeLost(NodeId node) {
-        migration.nodeLost(node);
         store.nodeLost(node);
+        migration.nodeLost(node);
     }
 
     @Override

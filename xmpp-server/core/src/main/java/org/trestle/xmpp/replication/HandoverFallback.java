@@ -1,5 +1,7 @@
 package org.trestle.xmpp.replication;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -19,6 +21,7 @@ import org.trestle.cluster.time.Timers;
  * senders then resend the stanzas that the replica lacks. Thread-safe.
  */
 final class HandoverFallback {
+    private static final Logger LOG = LoggerFactory.getLogger(HandoverFallback.class);
     private static final String SUBJECT = "session-replica";
 
     /** How long an unreachable node may take to be declared lost, and its standby to answer. */
@@ -80,11 +83,12 @@ final class HandoverFallback {
         for (Fetch fetch : List.copyOf(pending.keySet())) {
             CompletableFuture<SessionReplica> result = fetch.node.equals(node) ? pending.remove(fetch) : null;
             if (result != null) {
-                // A failure is ignored: the previous node may still answer, and the timeout covers the other cases.
+                // A failure is only logged: the previous node may still answer, and the timeout covers the other cases.
                 cluster.rpc()
                         .call(fetch.standby, SUBJECT, fetch.moveId.getBytes(StandardCharsets.UTF_8))
                         .thenAccept(
-                                state -> result.complete(SessionReplica.readHandover(Unpooled.wrappedBuffer(state))));
+                                state -> result.complete(SessionReplica.readHandover(Unpooled.wrappedBuffer(state))))
+   .exceptionally(failure -> { LOG.info("node={} did not hand over the replica of a moving session: {}", fetch.standby, failure.toString()); return null; });
             }
         }
     }

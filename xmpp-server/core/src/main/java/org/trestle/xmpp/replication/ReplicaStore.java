@@ -83,6 +83,9 @@ final class ReplicaStore implements SessionReplicas {
 
     private final Map<String, Departure> departures = new ConcurrentHashMap<>();
 
+    /** For each node, completes when the last frames from before its latest loss have arrived. */
+    private final Map<NodeId, CompletableFuture<Void>> drained = new ConcurrentHashMap<>();
+
     /**
      * The payload of the last room stanza that was added to a replica. The replicas of a room's occupants share one
      * payload object, so its memory is counted only once. Confined to the thread that applies the log.
@@ -340,7 +343,7 @@ final class ReplicaStore implements SessionReplicas {
 
     private void handOverWhenDrained(String session, Departure move) {
         awaitingFrames.add(session);
-        cluster.bus().whenDrained(move.source, () -> {
+        whenDrained(move.source, () -> {
             // If the new node has replicated the session meanwhile, the replica is a newer one and must stay.
             boolean isReplaced = !move.source.equals(sources.getOrDefault(session, move.source));
             SessionReplica replica = isReplaced ? null : removeReplica(session);
@@ -388,11 +391,27 @@ final class ReplicaStore implements SessionReplicas {
         }
     }
 
+    /**
+     * Runs {@code task} when the last frames of a lost node have arrived. All sessions share one wait, which starts with the
+     * loss. A later wait would take its full time, because the node may be running again.
+     */
+    void whenDrained(NodeId node, Runnable task) {
+        CompletableFuture<Void> lastFrames = drained.get(node);
+        if (lastFrames == null || lastFrames.isDone()) {
+            task.run();
+        } else {
+            lastFrames.thenRun(() -> cluster.bus().loop().execute(task));
+        }
+    }
+
     /** Reroutes the unacknowledged stanzas of the sessions that have ended while their node was failing. */
     void nodeLost(NodeId node) {
+        CompletableFuture<Void> lastFrames = new CompletableFuture<>();
+        drained.put(node, lastFrames);
+        cluster.bus().whenDrained(node, () -> lastFrames.complete(null));
         ended.forEach((session, host) -> {
             if (host.equals(node) && ended.remove(session, host)) {
-                cluster.bus().whenDrained(node, () -> {
+                whenDrained(node, () -> {
                     SessionReplica replica = removeReplica(session);
                     if (replica != null) {
                         cluster.bus().loop().execute(() -> replica.rerouteUnacknowledged(router, session));
