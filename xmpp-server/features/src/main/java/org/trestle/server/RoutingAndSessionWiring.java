@@ -285,6 +285,12 @@ final class RoutingAndSessionWiring {
         }
 
         @Override
+        public boolean collectsMessages(String session) {
+            SessionReplicas known = store;
+            return known != null && known.collectsMessages(session);
+        }
+
+        @Override
         public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry, boolean copy) {
             SessionReplicas known = store;
             if (known != null) {

@@ -4,7 +4,11 @@ import org.trestle.protocol.stanza.Stanza;
 
 /** The replicas that this node holds as the standby for sessions of other nodes. The replication package implements it. */
 public interface SessionReplicas {
+    /** Returns whether this node has the session's replica, or is about to get it after a move. */
     boolean hasReplica(String session);
+
+    /** Like {@link #hasReplica}, but also true for a new session that may be about to enable resumption. */
+    boolean collectsMessages(String session);
 
     /**
      * Adds a stanza from the replicated log to this node's replica of a session. The node that hosts the session

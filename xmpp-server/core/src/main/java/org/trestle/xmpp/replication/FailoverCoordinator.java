@@ -161,9 +161,17 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
     public void moved(Binding before, Binding after) {
         if (hasServed) {
             store.moved(before, after);
+            store.expect(after, true);
         }
         if (acceptsSessions && after.node().equals(cluster.self())) {
             migration.movedHere(before, after, !hasServed);
+        }
+    }
+
+    @Override
+    public void bound(Binding binding) {
+        if (hasServed) {
+            store.expect(binding, false);
         }
     }
 

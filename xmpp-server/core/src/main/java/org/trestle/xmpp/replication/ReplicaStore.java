@@ -56,6 +56,7 @@ final class ReplicaStore implements SessionReplicas {
     private final Timers timers;
     private final StreamManagementLimits limits;
     private final BoundedSessionReplicaMap replicas;
+    private final ExpectedReplicas expected;
     private final ReplicaRecovery recovery;
     /** For each session, the node that sent its replica. */
     private final Map<String, NodeId> sources = new ConcurrentHashMap<>();
@@ -116,6 +117,7 @@ final class ReplicaStore implements SessionReplicas {
         this.timers = timers;
         this.limits = limits;
         this.replicas = new BoundedSessionReplicaMap(budget, priorities, this::onDiscarded);
+        this.expected = new ExpectedReplicas(budget, priorities, timers);
         this.recovery = new ReplicaRecovery(cluster, endpoints, budget, timers);
         this.handovers =
                 new MigratedSessionStateCache(timers, HANDOVER_RETENTION, budget.limit() / HANDOVER_SHARE_DIVISOR);
@@ -123,12 +125,17 @@ final class ReplicaStore implements SessionReplicas {
 
     @Override
     public boolean hasReplica(String session) {
-        return replicas.containsKey(session);
+        return replicas.containsKey(session) || expected.isMoving(session);
+    }
+
+    @Override
+    public boolean collectsMessages(String session) {
+        return replicas.containsKey(session) || expected.contains(session);
     }
 
     /** Returns whether this node has a replica from which the session can continue. */
     boolean hasCurrentReplica(String session) {
-        return hasReplica(session) && !outdated.contains(session);
+        return replicas.containsKey(session) && !outdated.contains(session);
     }
 
     /** Removes a session's replica, and returns it unless it is outdated. */
@@ -157,10 +164,7 @@ final class ReplicaStore implements SessionReplicas {
                 ended.remove(session);
             } else if (kind == SNAPSHOT) {
                 frame.skipBytes(1);
-                replicas.put(session, SessionReplica.read(frame));
-                sources.put(session, from);
-                departures.remove(session);
-                endpoints.invalidateLookups();
+                applySnapshot(from, session, SessionReplica.read(frame));
             } else {
                 SessionReplica replica = replicas.get(session);
                 SessionReplica target = replica == null ? SessionReplica.unknown() : replica;
@@ -172,6 +176,34 @@ final class ReplicaStore implements SessionReplicas {
         }
     }
 
+    private void applySnapshot(NodeId from, String session, SessionReplica snapshot) {
+        SessionReplica previous = replicas.get(session);
+        replicas.put(session, snapshot);
+        sources.put(session, from);
+        departures.remove(session);
+        SessionReplica collected = expected.remove(session, from);
+        SessionReplica earlier = collected == null ? previous : collected;
+        if (earlier != null) {
+            synchronized (snapshot) {
+                synchronized (earlier) {
+                    snapshot.prependFromLog(earlier);
+                }
+            }
+            replicas.changed(session);
+        }
+        endpoints.invalidateLookups();
+    }
+
+    /** Prepares for the first snapshot of a session that was bound or has moved, if this node is the standby of its node. */
+    void expect(Binding binding, boolean isMove) {
+        if (cluster.self().equals(cluster.standbys().standbyOf(binding.node()))) {
+            expected.add(binding, directory.appliedIndex(), isMove);
+            if (isMove) {
+                endpoints.invalidateLookups();
+            }
+        }
+    }
+
     /**
      * Adds a stanza that was derived from a Raft log entry, such as a room message, to a session's replica. Called on
      * the thread that applies the log.
@@ -179,6 +211,11 @@ final class ReplicaStore implements SessionReplicas {
     @Override
     @SuppressWarnings("ReferenceEquality") // Two payloads share their memory only if they are the same object.
     public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry, boolean copy) {
+        if (expected.contains(session)) {
+            boolean shared = stanza.content() == lastFromLog;
+            expected.append(session, early -> early.appendFromLog(stanza, logIndex, indexInEntry, copy, shared, limits));
+            lastFromLog = stanza.content();
+        }
         SessionReplica replica = replicas.get(session);
         if (replica == null) {
             return;
@@ -289,7 +326,7 @@ final class ReplicaStore implements SessionReplicas {
     void moved(Binding before, Binding after) {
         String session = before.session();
         boolean movesFromReplica = before.waiting() && before.node().equals(cluster.self());
-        if (!movesFromReplica && departures.remove(session) != null && hasReplica(session)) {
+        if (!movesFromReplica && departures.remove(session) != null && replicas.containsKey(session)) {
             outdated.add(session);
         }
         if (!before.node().equals(cluster.self())) {
@@ -350,6 +387,7 @@ final class ReplicaStore implements SessionReplicas {
             awaitingFrames.remove(session);
             if (replica == null) {
                 handoverFuture(move.moveId).completeExceptionally(unknownSession());
+                rerouteCollected(session, move);
                 return;
             }
             synchronized (replica) {
@@ -357,6 +395,19 @@ final class ReplicaStore implements SessionReplicas {
             }
             completeHandover(move.moveId, replica, move.committed);
         });
+    }
+
+    /** Reroutes the archived messages of a session whose snapshot never came. Their senders forgot them at its move. */
+    private void rerouteCollected(String session, Departure move) {
+        SessionReplica collected = expected.remove(session, move.source);
+        if (collected != null) {
+            cluster.bus().loop().execute(() -> {
+                synchronized (collected) {
+                    collected.stopFollowingLog(move.index);
+                    collected.rerouteFromLog(router, session, timers.now());
+                }
+            });
+        }
     }
 
     private void handOver(String moveId, ClientSession session, int committed) {
@@ -378,6 +429,7 @@ final class ReplicaStore implements SessionReplicas {
         if (awaitingFrames.contains(binding.session())) {
             return; // The session's new node still gets the replica, and reroutes its stanzas.
         }
+        expected.remove(binding.session());
         if (!binding.waiting()
                 && binding.node().equals(sources.get(binding.session()))
                 && replicas.containsKey(binding.session())

@@ -167,8 +167,10 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     @Override
     public void advanceLogPosition(LogPosition position) {
-        lastLogIndex = position.index();
-        lastIndexInEntry = position.indexInEntry();
+        if (followsLog || mode != Mode.AWAITING_REPLICA) {
+            lastLogIndex = position.index();
+            lastIndexInEntry = position.indexInEntry();
+        }
     }
 
     @Override
@@ -321,8 +323,10 @@ final class ReplicaWriter implements StreamManagementReplication {
     void restore(SessionReplica replica) {
         mode = Mode.OFF;
         duplicateFilter = replica.duplicateFilter();
-        lastLogIndex = replica.logIndex();
-        lastIndexInEntry = replica.indexInEntry();
+        if (lastLogIndex == 0) { // Otherwise later stanzas from the log have been buffered here.
+            lastLogIndex = replica.logIndex();
+            lastIndexInEntry = replica.indexInEntry();
+        }
         for (StanzaAwaitingReplica each : StanzaAwaitingReplica.inOrder(removeBuffered())) {
             if (each.sequenceNumber() == 0 || isNew(each.sender(), each.sequenceNumber())) {
                 stream.unacknowledged().add(each.sent());

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.replication;
 
+import org.jspecify.annotations.Nullable;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -52,6 +53,13 @@ final class SessionReplica {
     private record LogStanza(long logIndex, int indexInEntry, Stanza stanza, boolean copy, int sharedBytes) {
         boolean isAfter(long otherLogIndex, int otherIndexInEntry) {
             return logIndex > otherLogIndex || (logIndex == otherLogIndex && indexInEntry > otherIndexInEntry);
+        }
+
+        boolean isSameAs(@Nullable LogStanza other) {
+            return other != null
+                    && logIndex == other.logIndex
+                    && indexInEntry == other.indexInEntry
+                    && stanza.equals(other.stanza);
         }
     }
 
@@ -245,12 +253,28 @@ final class SessionReplica {
             StreamManagementLimits limits) {
         LogStanza logStanza =
                 new LogStanza(newLogIndex, newIndexInEntry, stanza, copy, shared ? stanza.payload().length : 0);
-        if (followsLog && logStanza.isAfter(logIndex, indexInEntry)) {
+        if (followsLog && logStanza.isAfter(logIndex, indexInEntry) && !logStanza.isSameAs(fromLog.peekLast())) {
             fromLog.add(logStanza);
             bytes += stanza.footprint();
             sharedBytes += logStanza.sharedBytes;
         }
         return fromLog.size() + unacknowledged.size() <= limits.stanzas() && bytes <= limits.bytes();
+    }
+
+    /**
+     * Adds the stanzas from the log that {@code earlier} had collected before this snapshot arrived, and that the session's
+     * node had not delivered when it took the snapshot.
+     */
+    void prependFromLog(SessionReplica earlier) {
+        LogStanza first = fromLog.peekFirst();
+        earlier.fromLog.descendingIterator().forEachRemaining(each -> {
+            if (each.isAfter(logIndex, indexInEntry)
+                    && (first == null || first.isAfter(each.logIndex, each.indexInEntry))) {
+                fromLog.addFirst(each);
+                bytes += each.stanza.footprint();
+                sharedBytes += each.sharedBytes;
+            }
+        });
     }
 
     /**
@@ -368,7 +392,21 @@ final class SessionReplica {
 
     /** Returns a throwaway replica that consumes the records of an unknown session. */
     static SessionReplica unknown() {
-        return new SessionReplica("", new byte[0], 0, 0, new DuplicateFilter(), 0, 0);
+        return empty("");
+    }
+
+    /** Returns a replica without state, which can only collect stanzas from the log. */
+    static SessionReplica empty(String address) {
+        return new SessionReplica(address, new byte[0], 0, 0, new DuplicateFilter(), 0, 0);
+    }
+
+    /** Reroutes the stanzas from the log that no other session has received, because this session cannot continue. */
+    void rerouteFromLog(FailoverRouting router, String session, Instant now) {
+        for (LogStanza each : fromLog) {
+            if (!each.copy) {
+                router.rerouteUnacknowledged(each.stanza, false, now, each.logIndex, session);
+            }
+        }
     }
 
     /** Reroutes the unacknowledged stanzas of a session that has ended without being resumed (XEP-0198 5). */

@@ -69,7 +69,7 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
     public boolean isServedHere(Binding session) {
         return session.node().equals(cluster.self())
                 || endpoints.get(session.session()) != null
-                || delivery.replicas().hasReplica(session.session());
+                || delivery.replicas().collectsMessages(session.session());
     }
 
     /**
@@ -80,7 +80,7 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
     public void deliver(Binding to, Message message, long index, Priority sender, boolean copy) {
         if (endpoints.get(to.session()) instanceof ClientSession session) {
             enqueue(session, message, index, sender, copy);
-        } else if (delivery.replicas().hasReplica(to.session())) {
+        } else if (delivery.replicas().collectsMessages(to.session())) {
             delivery.replicas().appendFromLog(to.session(), message, index, 0, copy);
         } else if (!to.waiting() && to.node().equals(cluster.self()) && cluster.serving()) {
             // The directory still lists the session on this node, but it has ended, so reroute the message. A node that
