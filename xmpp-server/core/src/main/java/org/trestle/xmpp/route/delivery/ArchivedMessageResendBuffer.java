@@ -1,5 +1,8 @@
 package org.trestle.xmpp.route.delivery;
 
+import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
+import org.trestle.xmpp.endpoint.Endpoints;
+import io.netty.channel.EventLoop;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,7 +29,7 @@ import org.trestle.xmpp.session.FailoverRouting;
 
 /**
  * Retains the archived messages that this node has submitted to the Raft log for sessions on other nodes, until those
- * nodes confirm that they have applied the log entries. A node that has applied an entry while serving is responsible
+ * nodes confirm that they have applied the log entries and replicated the deliveries. A node that has confirmed an entry is responsible
  * for its message, even if the session has ended. If the node is lost or fenced before it confirms, the messages of its
  * ended sessions are routed again, to another session or to offline storage. {@link ReturnedStanzaHandler} does the same
  * for messages that are sent directly. Thread-safe.
@@ -52,6 +55,8 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
     }
 
     private final Cluster cluster;
+    private final Endpoints endpoints;
+    private final LogDeliveryQueue fromLog;
     private final Timers timers;
     private final FailoverRouting failover;
     private final ListenerRegistration subscription;
@@ -66,12 +71,29 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
     /** The applied log index at the moment when this node's previous epoch ended, or 0. */
     private volatile long ownEpochEndIndex;
 
-    ArchivedMessageResendBuffer(Cluster cluster, Timers timers, FailoverRouting failover) {
-        this.cluster = cluster;
-        this.timers = timers;
+    ArchivedMessageResendBuffer(RouterDependencies dependencies, FailoverRouting failover) {
+        this.cluster = dependencies.cluster();
+        this.endpoints = dependencies.endpoints();
+        this.fromLog = dependencies.delivery().fromLog();
+        this.timers = dependencies.timers();
         this.failover = failover;
         this.subscription = cluster.directory().listen(this);
-        cluster.rpc().register(SUBJECT, request -> confirmedRange());
+        cluster.rpc().register(SUBJECT, request -> request.length > 0 ? confirmedRange() : confirmedRange().thenCompose(range -> replicated().thenApply(done -> range)));
+    }
+
+    /** Completes when the event loops have run the deliveries that are queued now, and the standby has the results. */
+    private CompletionStage<Void> replicated() {
+        List<CompletableFuture<Void>> loops = new ArrayList<>();
+        for (EventLoop loop : endpoints.loops()) {
+            CompletableFuture<Void> acknowledged = new CompletableFuture<>();
+            loops.add(acknowledged);
+            // The inner task runs behind the one that sends the loop's replication records.
+            fromLog.afterQueued(
+                    loop,
+                    (int) CONFIRMATION_INTERVAL.toMillis(),
+                    () -> loop.execute(() -> cluster.bus().onAcknowledged(() -> acknowledged.complete(null))));
+        }
+        return CompletableFuture.allOf(loops.toArray(CompletableFuture[]::new));
     }
 
     /**
@@ -106,7 +128,7 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
     private void pollLater(NodeId node) {
         timers.after(
                 CONFIRMATION_INTERVAL,
-                () -> requestConfirmation(node).thenRun(() -> {
+                () -> requestConfirmation(node, false).thenRun(() -> {
                     synchronized (lock) {
                         if (bySession.values().stream().anyMatch(session -> node.equals(session.node))) {
                             pollLater(node);
@@ -117,10 +139,14 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
                 }));
     }
 
-    /** Discards the messages that a node confirms. The stage completes normally even if the node does not answer. */
-    private CompletionStage<?> requestConfirmation(NodeId node) {
+    /**
+     * Discards the messages that a node confirms. The stage completes normally even if the node does not answer.
+     *
+     * @param atOnce whether the node should answer without waiting for its standby
+     */
+    private CompletionStage<?> requestConfirmation(NodeId node, boolean atOnce) {
         return cluster.rpc()
-                .call(node, SUBJECT, new byte[0])
+                .call(node, SUBJECT, new byte[atOnce ? 1 : 0])
                 .thenAccept(reply -> {
                     ByteBuffer range = ByteBuffer.wrap(reply);
                     confirm(node, range.getLong(), range.getLong());
@@ -177,7 +203,7 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
             session.hasEnded = true;
         }
         // Ask at once: a node that is shutting down ends its sessions, and stops answering soon afterwards.
-        cluster.bus().loop().execute(() -> requestConfirmation(binding.node()));
+        cluster.bus().loop().execute(() -> requestConfirmation(binding.node(), cause == ClusterSessionDirectory.Cause.CLOSED));
     }
 
     @Override

@@ -62,7 +62,7 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
         this.failover = failover;
         this.meters = meters;
         this.beforeDelivery = beforeDelivery;
-        this.resendBuffer = new ArchivedMessageResendBuffer(cluster, timers, failover);
+        this.resendBuffer = new ArchivedMessageResendBuffer(dependencies, failover);
     }
 
     /** Returns whether the session is on this node, or this node is its standby. */
