@@ -1,5 +1,6 @@
 package org.trestle.xmpp.route;
 
+import java.util.function.ObjLongConsumer;
 import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -85,7 +86,7 @@ public final class RouteHooks {
     private @Nullable CarbonBuilder carbons;
     private @Nullable MessageArchiver archiver;
     private @Nullable ToIntFunction<String> lastRoomMessage;
-    private Consumer<ClientSession> beforeLogDelivery = session -> {};
+    private ObjLongConsumer<ClientSession> beforeLogDelivery = (session, index) -> {};
     private volatile @Nullable CommittedMessageRouter logRouter;
 
     /** Adds a filter, which is consulted if all earlier filters let a stanza pass. */
@@ -147,11 +148,15 @@ public final class RouteHooks {
     }
 
     /** Adds a hook that runs on a session's event loop before the session gets an archived message. */
-    public void beforeLogDelivery(Consumer<ClientSession> hook) {
-        beforeLogDelivery = beforeLogDelivery.andThen(hook);
+    public void beforeLogDelivery(ObjLongConsumer<ClientSession> hook) {
+        ObjLongConsumer<ClientSession> earlier = beforeLogDelivery;
+        beforeLogDelivery = (session, index) -> {
+            earlier.accept(session, index);
+            hook.accept(session, index);
+        };
     }
 
-    Consumer<ClientSession> beforeLogDelivery() {
+    ObjLongConsumer<ClientSession> beforeLogDelivery() {
         return beforeLogDelivery;
     }
 

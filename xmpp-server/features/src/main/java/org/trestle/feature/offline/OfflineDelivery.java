@@ -1,5 +1,7 @@
 package org.trestle.feature.offline;
 
+import java.util.List;
+import org.trestle.xmpp.session.SessionAttribute;
 import io.micrometer.core.instrument.Counter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -50,6 +52,15 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
      */
     private static final String CLAIMS = Accounts.DATA_TABLE_PREFIX + "offline-taker";
 
+    /**
+     * The version of the newest row that the session has been sent. The rows are deleted only later, and the session's next
+     * node must not send them again.
+     */
+    private static final SessionAttribute<Long> SENT_VERSION =
+            SessionAttribute.of("offline-sent", 0L, Long::valueOf, String::valueOf);
+
+    private static final long ALL_VERSIONS = Long.MAX_VALUE;
+
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
     /** The interval between checks of whether a client has confirmed the offline messages that it was sent. */
@@ -79,6 +90,9 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
         final ClientSession session;
         String pingId = "";
         boolean busy;
+
+        /** Whether the commit of the session's claim is in flight. */
+        boolean claiming;
 
         /**
          * The keys of the offline messages that were sent to the client but whose receipt is not yet confirmed. Any
@@ -174,7 +188,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
     /** Starts a delivery to the session if it is available and its priority allows it. Runs on its event loop. */
     void available(ClientSession session) {
         if (session.presence() != null) {
-            start(session);
+            start(session, ALL_VERSIONS);
         }
     }
 
@@ -184,14 +198,16 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
      *
      * <p>Normally the session's initial presence starts the offline delivery. But delivery from the log begins as soon
      * as the session directory lists the session as available, which can be earlier. Runs on the session's event loop.
+     *
+     * @param index the log index of that message; offline messages of later entries must not overtake it
      */
-    void beforeLogDelivery(ClientSession session) {
+    void beforeLogDelivery(ClientSession session, long index) {
         if (session.presence() == null && !session.isRestoring()) {
-            start(session);
+            start(session, index);
         }
     }
 
-    private void start(ClientSession session) {
+    private void start(ClientSession session, long maxVersion) {
         String account = session.address().bareJid().toString();
         if (session.isClosed()
                 || !canReceive(account, session.id())
@@ -201,7 +217,9 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
         }
         SessionDelivery now = deliveries.computeIfAbsent(session.id(), id -> new SessionDelivery(session));
         if (!now.busy) {
-            claim(session, account, now);
+            claim(session, account, now, maxVersion);
+        } else if (now.claiming && isAlone(account)) {
+            send(session, account, now, maxVersion);
         }
     }
 
@@ -226,25 +244,28 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
                 == 1;
     }
 
-    private void claim(ClientSession session, String account, SessionDelivery now) {
+    private void claim(ClientSession session, String account, SessionDelivery now, long maxVersion) {
         Row row = tables.get(CLAIMS, account);
         String claimant = row == null ? "" : new String(row.value(), StandardCharsets.UTF_8);
         if (claimant.equals(session.id())) {
-            send(session, account, now);
+            send(session, account, now, maxVersion);
         } else if (canReceive(account, claimant)) {
             deliveries.remove(session.id());
         } else {
             if (now.sent.isEmpty() && isAlone(account)) {
-                send(session, account, now); // Send at once, so that no live message overtakes the offline ones.
+                // Send at once, so that no live message overtakes the offline ones.
+                send(session, account, now, maxVersion);
             }
             now.busy = true;
+            now.claiming = true;
             byte[] id = session.id().getBytes(StandardCharsets.UTF_8);
             long expected = row == null ? Change.ABSENT : row.version();
             Change claim = Change.of().put(CLAIMS, account, id, expected).build();
             tables.commit(claim)
                     .whenComplete((outcome, failed) -> session.onLoop(() -> {
                         now.busy = false;
-                        if (failed == null) {
+ now.claiming = false;
+ if (failed == null) {
                             // Continue the delivery whether or not this session obtained the reservation of the offline
                             // messages. If another session obtained it first, that session may have ended since.
                             available(session);
@@ -259,12 +280,16 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
      * Sends the offline messages that have not been sent yet. As long as the stream is writable, they are all sent in
      * one pass, so that no live message overtakes them.
      */
-    private void send(ClientSession session, String account, SessionDelivery now) {
+    private void send(ClientSession session, String account, SessionDelivery now, long maxVersion) {
         Set<String> sent = new LinkedHashSet<>(now.sent);
         int before = sent.size();
         boolean more = false;
-        for (Row row : store.of(account)) {
-            if (!now.sent.contains(row.key())) {
+        long sentEarlier = session.get(SENT_VERSION);
+        long sentVersion = sentEarlier;
+        List<Row> rows = store.of(account);
+        for (int i = 0; i < rows.size() && rows.get(i).version() <= maxVersion; i++) {
+            Row row = rows.get(i);
+            if (!now.sent.contains(row.key()) && row.version() > sentEarlier) {
                 more = sent.size() > before && !session.stream().writable();
                 if (more) {
                     break;
@@ -272,10 +297,14 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
                 if (!deliver(session, OfflineMessage.decode(row.value()))) {
                     return;
                 }
-                sent.add(row.key());
+            }
+            sent.add(row.key());
+            if (i + 1 == rows.size() || rows.get(i + 1).version() > row.version()) {
+                sentVersion = Math.max(sentVersion, row.version()); // The rows of one import share their version.
             }
         }
-        if (sent.isEmpty()) {
+        session.set(SENT_VERSION, sentVersion);
+        if (sent.isEmpty() && rows.isEmpty()) {
             finish(session, account);
         } else if (sent.size() > before) {
             now.sent = Collections.unmodifiableSet(sent);
@@ -311,7 +340,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
         boolean all =
                 now.sent.containsAll(store.of(account).stream().map(Row::key).toList());
         if (!all && session.stream().writable()) {
-            send(session, account, now);
+            send(session, account, now, ALL_VERSIONS);
             return;
         }
         if (all && session.hasRead(now.count, now.since + READ_DELAY.toNanos())) {
@@ -383,7 +412,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
                     now.busy = false;
                     if (failed == null && !session.isClosed() && canReceive(account, session.id())) {
                         now.sent = Set.of();
-                        send(session, account, now);
+                        send(session, account, now, ALL_VERSIONS);
                     } else {
                         deliveries.remove(session.id());
                     }

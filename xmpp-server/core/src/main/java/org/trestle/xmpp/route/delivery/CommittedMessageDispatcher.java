@@ -1,6 +1,6 @@
 package org.trestle.xmpp.route.delivery;
 
-import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
@@ -37,14 +37,14 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
     private final StanzaBouncer bounces;
     private final FailoverRouting failover;
     private final RouteMeters meters;
-    private final Consumer<ClientSession> beforeDelivery;
+    private final ObjLongConsumer<ClientSession> beforeDelivery;
     private final ArchivedMessageResendBuffer resendBuffer;
 
     /**
      * Creates the dispatcher.
      *
      * @param beforeDelivery runs on a session's event loop before each archived message is delivered, so that older
-     *     offline messages can be sent first
+     *     offline messages can be sent first; it receives the log index of the message
      */
     public CommittedMessageDispatcher(
             RouterDependencies dependencies,
@@ -52,7 +52,7 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
             StanzaBouncer bounces,
             FailoverRouting failover,
             RouteMeters meters,
-            Consumer<ClientSession> beforeDelivery) {
+            ObjLongConsumer<ClientSession> beforeDelivery) {
         this.cluster = dependencies.cluster();
         this.endpoints = dependencies.endpoints();
         this.delivery = dependencies.delivery();
@@ -119,7 +119,7 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
             @Nullable StanzaSource source,
             Priority sender,
             boolean copy) {
-        beforeDelivery.accept(session);
+        beforeDelivery.accept(session, index);
         Endpoint.Delivery result = session.deliverFromLog(message, new LogPosition(index, 0), source, copy, sender);
         if (result == Endpoint.Delivery.ACCEPTED) {
             meters.count(RouteOutcome.DELIVERED);
