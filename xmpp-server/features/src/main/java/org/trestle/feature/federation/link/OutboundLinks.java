@@ -146,6 +146,7 @@ public final class OutboundLinks implements FederationGateway {
         List<Standby> assigned = services.cluster.standbys().majority();
         if (!services.standby.isCurrent(assigned)) {
             services.standby.change(assigned, () -> forEachSender(LinkSender::standbyChanged));
+            federation.counts().replicateAll();
         }
     }
 

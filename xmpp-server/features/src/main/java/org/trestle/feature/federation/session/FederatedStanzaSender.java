@@ -97,7 +97,7 @@ final class FederatedStanzaSender extends Endpoint {
         if (deferred != null) {
             return deferred.sequenceId();
         }
-        return numbered && stanzas.isResumable() ? stanzas.sequenceId() : id();
+        return numbered && stanzas.isResumable() ? stanzas.duplicateScope() : id();
     }
 
     @Override

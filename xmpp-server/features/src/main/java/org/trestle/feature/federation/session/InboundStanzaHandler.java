@@ -1,5 +1,6 @@
 package org.trestle.feature.federation.session;
 
+import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -77,6 +78,7 @@ final class InboundStanzaHandler {
     private final Map<Jid, FederatedStanzaSender> serviceSenders = BoundedMap.lru(MAX_CACHED_SENDERS);
     private FederatedStanzaSender streamSender;
     private volatile String sequenceId = "";
+    private String duplicateScope = "";
     private volatile boolean superseded;
     private int received;
     private long total;
@@ -112,6 +114,7 @@ final class InboundStanzaHandler {
      */
     void startCounting(String key, int count, boolean resumed) {
         sequenceId = key;
+        duplicateScope = key;
         received = count;
         resending = resumed;
         if (resumed) {
@@ -149,6 +152,16 @@ final class InboundStanzaHandler {
 
     String sequenceId() {
         return sequenceId;
+    }
+
+    /** Returns the ID within which the sequence numbers identify stanzas. */
+    String duplicateScope() {
+        return duplicateScope;
+    }
+
+    /** Keeps the sequence numbers of this connection apart from those of the connection that it has resumed. */
+    void separateFromPreviousConnection() {
+        duplicateScope = sequenceId + '-' + StreamLevelXmlBuilder.newId();
     }
 
     int sequenceNumber() {

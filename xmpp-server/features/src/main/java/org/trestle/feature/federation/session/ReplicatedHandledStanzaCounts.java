@@ -1,5 +1,6 @@
 package org.trestle.feature.federation.session;
 
+import java.util.List;
 import io.netty.channel.EventLoop;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -74,6 +75,16 @@ public final class ReplicatedHandledStanzaCounts {
     void replicate(String key, int count, Runnable task) {
         record(key, count);
         replication.replicate(key, count, task);
+    }
+
+    /** Sends the counts of all open streams to new standby nodes. An idle stream could not be resumed otherwise. */
+    public void replicateAll() {
+        for (String key : List.copyOf(live.keySet())) {
+            Integer count = counts.get(key);
+            if (count != null) {
+                replication.replicate(key, count, () -> {});
+            }
+        }
     }
 
     void attach(String key, ServerSession session) {

@@ -257,6 +257,11 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
         if (resumed) {
             services.meters().count(Event.RESUMED);
         }
+        if (resumed && stream.initiated()) {
+            // In the reverse direction, a link continues with the head of its queue and not at the handled count. A new
+            // stanza could then get the number of an earlier one, and would be dropped as a duplicate.
+            inbound.separateFromPreviousConnection();
+        }
         connection.cancelDeadline();
         if (stream.initiated()) {
             Objects.requireNonNull(listener).ready(resumed);
