@@ -145,7 +145,5 @@ public interface Tables {
      * Returns the result of a commit, but keeps waiting if the commit times out after it was sent. A failure then means
      * that nothing was written, unless this node's log was closed. The wait lasts as long as the node has no quorum.
      */
-    default CompletionStage<Outcome> awaitOutcome(CompletionStage<Outcome> commit) {
-        return commit;
-    }
+    CompletionStage<Outcome> awaitOutcome(CompletionStage<Outcome> commit);
 }

@@ -58,6 +58,11 @@ public final class LocalTables implements Tables {
     }
 
     @Override
+    public CompletionStage<Outcome> awaitOutcome(CompletionStage<Outcome> commit) {
+        return tables.awaitOutcome(commit);
+    }
+
+    @Override
     public @Nullable Row get(String table, String key) {
         return tables.get(table, key);
     }
