@@ -39,8 +39,16 @@ final class Faults {
         }
     }
 
-    /** @param isFailure whether the outage was not planned */
-    record Outage(String node, boolean isFailure, long fromMicros, long toMicros) {
+    record Outage(String node, Kind kind, long fromMicros, long toMicros) {
+        /** Returns whether the outage was not planned. */
+        boolean isFailure() {
+            return kind != Kind.DRAIN && kind != Kind.UPGRADE;
+        }
+
+        boolean isCrash() {
+            return kind == Kind.CRASH || kind == Kind.POWER_LOSS || kind == Kind.FAILED_DISK;
+        }
+
         boolean overlaps(long from, long to) {
             return fromMicros <= to && toMicros >= from;
         }
@@ -144,11 +152,7 @@ final class Faults {
         long beginMicros = world.nanos() / 1_000;
         Runnable end = () -> {
             if (kind.isOutage()) {
-                outages.add(new Outage(
-                        node.toString(),
-                        kind != Kind.DRAIN && kind != Kind.UPGRADE,
-                        beginMicros,
-                        world.nanos() / 1_000));
+                outages.add(new Outage(node.toString(), kind, beginMicros, world.nanos() / 1_000));
             }
             history.record("operator", node, EventType.ENDS, kind.name());
             workload.burst(world.chance(50) ? 20 : 500);

@@ -1,5 +1,6 @@
 package org.trestle.deploy.simulation;
 
+import org.trestle.deploy.simulation.cluster.LinkObserver;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -35,16 +36,20 @@ final class Guarantee {
 
     private final List<HistoryEvent> events;
     private final List<SimCluster.Move> moves;
+    private final List<SimCluster.Suspension> suspensions;
+    private final LinkObserver links;
     private final List<Faults.Outage> outages;
     private final boolean haveCommitsTimedOut;
     private final Map<String, HistoryEvent> sends = new HashMap<>();
 
-    Guarantee(List<HistoryEvent> events, List<SimCluster.Move> moves, List<Faults.Outage> outages) {
+    Guarantee(List<HistoryEvent> events, SimCluster cluster, List<Faults.Outage> outages) {
         this.haveCommitsTimedOut = events.stream()
                 .anyMatch(event -> event.type() == EventType.BEGINS
                         && event.argument(0).equals(Faults.Kind.TIMED_OUT_COMMITS.name()));
         this.events = events;
-        this.moves = moves;
+        this.moves = cluster.moves();
+        this.suspensions = cluster.suspensions();
+        this.links = cluster.links();
         this.outages = outages;
         events.stream()
                 .filter(event -> event.type() == EventType.SENDS)
@@ -98,7 +103,7 @@ final class Guarantee {
             }
             return hasInterruptedMove(client)
                     ? "interrupted move"
-                    : suffersDoubleFailure(client) || hasWaitedThroughTwoFailures(client, 0) ? "double failure" : null;
+                    : suffersDoubleFailure(client) || hasLostStandbyWhileWaiting(client, 0) ? "double failure" : null;
         }
         String sender = send.actor();
         String recipient = send.argument(0);
@@ -112,6 +117,13 @@ final class Guarantee {
                 && (sender.equals(Workload.BRIDGE) || recipient.equals(Workload.BRIDGE))
                 && follows(send, Workload.BRIDGE, EventType.LOSES)) {
             return "broken component connection";
+        }
+        if (isOrder
+                && recipient.equals(Workload.BRIDGE)
+                && follows(send, sender, EventType.RESUMES)
+                && all(Workload.BRIDGE, EventType.LOSES)
+                        .anyMatch(loss -> loss.micros() > send.micros() - ADOPTION_MICROS)) {
+            return "broken component connection"; // The stanza has waited on the sender's previous node.
         }
         if (isOrder && isOvertakenInFailover(finding, recipient)) {
             return "order during a failover";
@@ -133,13 +145,12 @@ final class Guarantee {
                 && (isUnarchived ? isJustBeforeAFailure(send) : hasSendersNodeFailed(send))) {
             return "new session of the recipient";
         }
-        if (isLoss && hasWaitedThroughTwoFailures(recipient, send.micros())) {
+        if (isLoss && hasLostStandbyWhileWaiting(recipient, send.micros())) {
             return "double failure";
         }
-        if (isDuplicate
-                && (recipient.equals(Workload.REMOTE_USER) || sender.equals(Workload.REMOTE_USER))
-                && isFailingBetween(send, last)) {
-            return "fenced node of a link";
+        if ((isDuplicate || finding.reason().matches(".*(is twice in the archive|with another ID).*"))
+                && isRepeatedOnNewStream(send)) {
+            return "link that could not resume";
         }
         if (isLoss && hasAbandonedLogin(recipient)) {
             return "session without resumption";
@@ -147,8 +158,12 @@ final class Guarantee {
         if (isLoss && hasInterruptedMove(recipient)) {
             return "interrupted move";
         }
+        if (finding.reason().contains("in another order than the archive")
+                && finding.events().stream().map(this::sendOf).anyMatch(each -> each != null && isRepeatedOnNewStream(each))) {
+            return "link that could not resume";
+        }
         if ((isLoss || isDuplicate || finding.reason().contains("in another order than the archive"))
-                && (suffersDoubleFailure(recipient) || suffersDoubleFailure(sender))) {
+                && (suffersDoubleFailure(recipient) || (!isLoss && suffersDoubleFailure(sender)))) {
             return "double failure";
         }
         return null;
@@ -208,25 +223,44 @@ final class Guarantee {
 
     /** Returns whether the node that kept a sent message for its recipient has failed since. */
     private boolean hasSendersNodeFailed(HistoryEvent send) {
+        String node = send.actor().equals(Workload.REMOTE_USER) ? links.receiverOf(send.argument(1)) : send.node();
         return outages.stream()
-                .anyMatch(outage ->
-                        outage.isFailure() && outage.node().equals(send.node()) && outage.toMicros() > send.micros());
+                .anyMatch(outage -> outage.isFailure() && outage.node().equals(node) && outage.toMicros() > send.micros());
     }
 
-    /** Returns whether a second node has failed or stopped while the session waited for its client, which it did until after this time. */
-    private boolean hasWaitedThroughTwoFailures(String recipient, long afterMicros) {
-        return moves.stream()
-                .filter(move -> recipient.startsWith(move.user()) && move.wasWaiting() && move.micros() > afterMicros)
-                .anyMatch(move -> outages.stream()
-                                .filter(outage -> outage.overlaps(
-                                        move.micros() - ADOPTION_MICROS, move.micros() + HANDOVER_MICROS))
-                                .count()
-                        > 1);
+    /**
+     * Returns whether the client's session has ended because the standby on which it waited went out of service before it had
+     * handed the replica over. The outage must last until after this time.
+     */
+    private boolean hasLostStandbyWhileWaiting(String client, long afterMicros) {
+        return suspensions.stream()
+                .filter(suspension -> client.startsWith(suspension.user()))
+                .anyMatch(suspension -> outages.stream()
+                        .anyMatch(outage ->
+                                outage.toMicros() > afterMicros && interrupts(outage, suspension, client)));
     }
 
-    private boolean isFailingBetween(HistoryEvent first, HistoryEvent last) {
-        return outages.stream()
-                .anyMatch(outage -> outage.isFailure() && outage.overlaps(first.micros(), last.micros()));
+    private boolean interrupts(Faults.Outage outage, SimCluster.Suspension suspension, String client) {
+        long end = moves.stream()
+                .filter(move -> move.user().equals(suspension.user()) && move.micros() > suspension.micros())
+                .mapToLong(move -> move.micros() + HANDOVER_MICROS)
+                .reduce(suspension.micros() + ADOPTION_MICROS, Math::min);
+        return outage.isFailure()
+                && outage.node().equals(suspension.standby())
+                && outage.overlaps(suspension.micros(), end)
+                && all(client, EventType.BINDS).anyMatch(login -> login.micros() > outage.fromMicros());
+    }
+
+    /**
+     * Returns whether a link has sent the stanza again on a stream that it did not resume. The crash of a single node is no
+     * reason for that, unless the link used the other server's stream.
+     */
+    private boolean isRepeatedOnNewStream(HistoryEvent send) {
+        List<Faults.Outage> later = outages.stream()
+                .filter(outage -> outage.toMicros() > send.micros())
+                .toList();
+        return links.isRepeatedOnNewStream(send.argument(1))
+                && (later.size() > 1 || later.stream().anyMatch(outage -> !outage.isCrash()) || links.usedReverseDirection(send.argument(1)));
     }
 
     private boolean hasLostSession(String client) {

@@ -99,7 +99,7 @@ final class Scenario {
         await("all stanzas are acknowledged", () -> workload.unsettled().isEmpty(), workload::unsettled);
         awaitDeliveries();
         workload.finish();
-        new Guarantee(history.events(), cluster.moves(), faults.outages()).check(world::fail, exceptions::add);
+        new Guarantee(history.events(), cluster, faults.outages()).check(world::fail, exceptions::add);
         await("all queues and budgets are empty", () -> leftovers().isEmpty(), this::leftovers);
     }
 

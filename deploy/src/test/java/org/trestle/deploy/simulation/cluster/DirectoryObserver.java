@@ -20,6 +20,7 @@ record DirectoryObserver(World world, SimCluster cluster, Cluster node) implemen
 
     @Override
     public void suspended(Binding before, Binding after) {
+        cluster.suspended(node.directory().appliedIndex(), after);
         trace("waits on", after);
     }
 

@@ -1,6 +1,5 @@
 package org.trestle.deploy.simulation.cluster;
 
-import java.nio.charset.StandardCharsets;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import java.net.ConnectException;
@@ -43,6 +42,9 @@ public final class SimCluster implements RemoteServerDialer {
     /** @param wasWaiting whether the session has moved from a replica, and not from a node that served it */
     public record Move(String user, String to, boolean wasWaiting, long micros) {}
 
+    /** A session begins to wait on a standby for its client. */
+    public record Suspension(String user, String standby, long micros) {}
+
     final World world;
     final SimFabric fabric;
     final MemoryEngine engine;
@@ -52,6 +54,8 @@ public final class SimCluster implements RemoteServerDialer {
     private final List<BiConsumer<SimNode, Long>> lossListeners = new ArrayList<>();
     private final Set<Long> losses = new HashSet<>();
     private final Map<Long, Move> moves = new TreeMap<>();
+    private final Map<String, Suspension> suspensions = new TreeMap<>();
+    private LinkObserver links;
     private SimCluster remote = this;
 
     /** @param prefix the name of the nodes, without their numbers */
@@ -62,6 +66,7 @@ public final class SimCluster implements RemoteServerDialer {
         engine = new MemoryEngine(world.random().nextLong());
         engine.compactAfter(Integer.MAX_VALUE);
         archives = new ArchiveModel(world);
+        links = new LinkObserver(world);
         for (int number = 1; number <= size; number++) {
             nodes.add(new SimNode(this, prefix + number, number));
         }
@@ -71,6 +76,7 @@ public final class SimCluster implements RemoteServerDialer {
     public void federateWith(SimCluster other) {
         remote = other;
         other.remote = this;
+        other.links = links;
     }
 
     SimCluster remote() {
@@ -133,13 +139,30 @@ public final class SimCluster implements RemoteServerDialer {
     }
 
     void moved(long index, Binding before, Binding after) {
-        String user = after.account().substring(0, after.account().indexOf('@'));
         moves.putIfAbsent(
-                index, new Move(user, node(after.node()).toString(), before.waiting(), world.nanos() / 1_000));
+                index, new Move(userOf(after), node(after.node()).toString(), before.waiting(), world.nanos() / 1_000));
+    }
+
+    void suspended(long index, Binding after) {
+        suspensions.putIfAbsent(
+                index + " " + after.session(),
+                new Suspension(userOf(after), node(after.node()).toString(), world.nanos() / 1_000));
+    }
+
+    private static String userOf(Binding session) {
+        return session.account().substring(0, session.account().indexOf('@'));
+    }
+
+    public List<Suspension> suspensions() {
+        return List.copyOf(suspensions.values());
     }
 
     public List<Move> moves() {
         return List.copyOf(moves.values());
+    }
+
+    public LinkObserver links() {
+        return links;
     }
 
     public String domain() {
@@ -181,17 +204,11 @@ public final class SimCluster implements RemoteServerDialer {
         remote.nodes.stream()
                 .filter(each -> each.host() == ((SimLoop) loop).host())
                 .forEach(each -> each.own(socket));
-        trace(socket, ((SimLoop) loop).host().name() + " > " + node);
-        trace(socket.peer(), ((SimLoop) loop).host().name() + " < " + node);
+        links.observe(socket, ((SimLoop) loop).host().name(), node.toString());
         SimChannel channel = new SimChannel(socket);
         channel.config().setAutoRead(false);
         CompletableFuture<Channel> registered = new CompletableFuture<>();
         loop.register(channel).addListener(done -> registered.complete(channel));
         return registered;
-    }
-
-    private void trace(SimSocket socket, String direction) {
-        socket.observe(
-                bytes -> world.trace(() -> "  s2s " + direction + " " + new String(bytes, StandardCharsets.UTF_8)));
     }
 }

@@ -180,7 +180,9 @@ final class Client extends Peer {
         counting = true;
         binding = false;
         flush();
-        probe();
+        if (!isStopped()) {
+            probe();
+        }
     }
 
     private void acknowledge(Element ack) {
@@ -268,7 +270,9 @@ final class Client extends Peer {
 
     @Override
     void stop() {
-        confirm();
+        if (online) {
+            write("<a" + SM + " h='" + received + "'/>");
+        }
         super.stop();
     }
 }

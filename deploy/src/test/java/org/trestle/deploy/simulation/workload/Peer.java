@@ -1,5 +1,7 @@
 package org.trestle.deploy.simulation.workload;
 
+import java.util.HashSet;
+import java.util.Set;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,9 @@ abstract class Peer {
     final History history;
     final String name;
     final SimCluster cluster;
+
+    /** The nicknames of the occupants whose presence this peer has received. */
+    final Set<String> occupants = new HashSet<>();
     private final long timeoutMillis;
     private @Nullable SimSocket socket;
     private Tokenizer tokenizer;
@@ -29,6 +34,7 @@ abstract class Peer {
     private long waitingSinceMillis = -1;
     private int offlineMillis;
     private boolean stopped;
+    private boolean hasLoggedOut;
     boolean online;
 
     Peer(World world, History history, SimCluster cluster, String name) {
@@ -66,7 +72,7 @@ abstract class Peer {
     }
 
     private void connect() {
-        if (stopped) {
+        if (hasLoggedOut) {
             return;
         }
         node = world.any(cluster.nodes());
@@ -97,10 +103,15 @@ abstract class Peer {
         if (token instanceof Token.Header header) {
             header(header.tag());
         } else if (token instanceof Token.Child child && !child.tag().is("error", Namespaces.STREAM)) {
+            boolean wasOnline = online;
             element(child.element());
+            if (stopped && online && !wasOnline) {
+                stop();
+            }
         } else if (token instanceof Token.Violation violation) {
             world.fail(name + " received malformed XML: " + violation);
         } else {
+            hasLoggedOut |= stopped && token instanceof Token.Close;
             disconnect("stream-ended", true);
         }
     }
@@ -123,12 +134,12 @@ abstract class Peer {
     }
 
     private void check() {
-        if (stopped) {
+        if (hasLoggedOut) {
             return;
         }
         if (socket != null && waitingSinceMillis >= 0 && world.millis() - waitingSinceMillis > timeoutMillis()) {
             disconnect("timeout", world.chance(50));
-        } else if (online && waitingSinceMillis < 0) {
+        } else if (online && !stopped && waitingSinceMillis < 0) {
             probe();
         }
         world.after(CHECK_INTERVAL_MILLIS, 2 * CHECK_INTERVAL_MILLIS, this::check);
@@ -162,10 +173,12 @@ abstract class Peer {
         online = false;
     }
 
-    /** Ends the stream for good. */
+    /** Ends the stream for good. A peer that is offline, or loses its connection meanwhile, reconnects to do that. */
     void stop() {
         stopped = true;
-        write("</stream:stream>");
+        if (online) {
+            write("</stream:stream>");
+        }
     }
 
     final boolean isStopped() {

@@ -146,7 +146,7 @@ public final class Workload {
     }
 
     private void privateMessage(Client from) {
-        if (from.isOccupant() && recipient(from) instanceof Client to && to.isOccupant()) {
+        if (from.isOccupant() && recipient(from) instanceof Client to && from.occupants.contains(to.name)) {
             History.Sent sent = history.send(from.name, from.node(), to.name, PRIVATE);
             from.send(message(room + "/" + to.name, "chat", sent, ">" + NO_STORE), sent);
         }

@@ -1,0 +1,70 @@
+package org.trestle.deploy.simulation.cluster;
+
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.trestle.deploy.simulation.runtime.SimSocket;
+import org.trestle.deploy.simulation.runtime.World;
+
+/** Traces the streams between two servers, and records how each numbered stanza was sent on them. */
+public final class LinkObserver {
+
+    private static final Pattern NUMBER = Pattern.compile("<(?:body|act [^>]*)>([^<]+)<");
+
+    private final World world;
+    private final Map<String, String> receivers = new HashMap<>();
+    private final Set<String> repeatedOnNewStream = new HashSet<>();
+    private final Set<String> reversed = new HashSet<>();
+
+    LinkObserver(World world) {
+        this.world = world;
+    }
+
+    /** Observes a connection, given the end of the node that opens it. */
+    void observe(SimSocket socket, String initiator, String acceptor) {
+        boolean[] isResumed = {false};
+        socket.observe(bytes -> record(read(bytes, initiator + " > " + acceptor), acceptor, isResumed[0], false));
+        socket.peer().observe(bytes -> {
+            String xml = read(bytes, initiator + " < " + acceptor);
+            isResumed[0] |= xml.contains("<resumed ");
+            record(xml, initiator, false, true);
+        });
+    }
+
+    private String read(byte[] bytes, String direction) {
+        String xml = new String(bytes, StandardCharsets.UTF_8);
+        world.trace(() -> "  s2s " + direction + " " + xml);
+        return xml;
+    }
+
+    private void record(String xml, String receiver, boolean isResumed, boolean isReverse) {
+        for (Matcher stanza = NUMBER.matcher(xml); stanza.find(); ) {
+            String number = stanza.group(1);
+            if (receivers.put(number, receiver) != null && (!isResumed || reversed.contains(number))) {
+                repeatedOnNewStream.add(number);
+            }
+            if (isReverse) {
+                reversed.add(number);
+            }
+        }
+    }
+
+    /** Returns the node to which the stanza was last sent, or an empty string. */
+    public String receiverOf(String number) {
+        return receivers.getOrDefault(number, "");
+    }
+
+    /** Returns whether the stanza was sent again on a stream that its sender had not resumed. */
+    public boolean isRepeatedOnNewStream(String number) {
+        return repeatedOnNewStream.contains(number);
+    }
+
+    /** Returns whether the stanza was sent on a stream that its receiver had opened. */
+    public boolean usedReverseDirection(String number) {
+        return reversed.contains(number);
+    }
+}
