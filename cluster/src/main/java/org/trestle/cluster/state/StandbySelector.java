@@ -1,5 +1,6 @@
 package org.trestle.cluster.state;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
@@ -166,13 +167,22 @@ public final class StandbySelector implements StandbyAssignment {
         if (now) {
             return commit(Change.of().put(ReplicatedStateMemoryBudget.TABLE, acceptsReplicasKey(own.node()), row(own)));
         }
+        return withdraw(own);
+    }
+
+    /**
+     * Deletes the rows that name this node as a standby. The versions protect the rows that other nodes write before the
+     * change is applied: a node would not notice that the record of its next standby is gone.
+     */
+    private CompletionStage<Void> withdraw(Standby own) {
         Change.Builder change = Change.of().delete(ReplicatedStateMemoryBudget.TABLE, acceptsReplicasKey(own.node()));
         for (Row each : tables.rows(ReplicatedStateMemoryBudget.TABLE, PREFIX)) {
             if (own.equals(read(each))) {
-                change.delete(ReplicatedStateMemoryBudget.TABLE, each.key());
+                change.delete(ReplicatedStateMemoryBudget.TABLE, each.key(), each.version());
             }
         }
-        return commit(change);
+        return tables.commit(change.build())
+                .thenCompose(outcome -> outcome.applied() ? CompletableFuture.completedFuture(null) : withdraw(own));
     }
 
     @Override

@@ -95,6 +95,22 @@ final class FederationFailoverTest {
     }
 
     @Test
+    void anIdleStreamIsResumedAfterItsStandbyAndThenItsNodeAreLost() throws Exception {
+        try (Wire alice = a.client(0, "alice");
+                Wire bob = b.client(2, "bob")) {
+            connectFirstNodes(bob);
+            b.lose(1);
+            b.status(0);
+            b.cluster.settle();
+            b.lose(0);
+
+            alice.send(chat("bob@b.test/r", "after"));
+            bob.until("<body>after<");
+            assertEquals(1, b.counted("resumed"));
+        }
+    }
+
+    @Test
     void aFencedNodeLeavesTheStanzasBehindAFailedCommitToTheResumedStream() throws Exception {
         await(b.cluster.node(0).accounts.add("bob@b.test", "secret", false));
         NodeId receiving = b.cluster.node(0).id;

@@ -226,6 +226,18 @@ final class HandoverTest extends ReplicatedClusterFixture {
     }
 
     @Test
+    void aNodeThatStopsReleasesTheStanzasThatItBuffersForAFailover() throws Exception {
+        String id = enabled(bob);
+        loseNode(1);
+        alice.chat(bob.jid, "buffered");
+        cluster.settle();
+
+        shutDown(0);
+        loseNode(0);
+        resumed(bob, 2, id, 0, 0).expectMessage("buffered");
+    }
+
+    @Test
     void aShutdownMovesAttachedSessions() throws Exception {
         String id = enabled(alice);
         shutDown(0);

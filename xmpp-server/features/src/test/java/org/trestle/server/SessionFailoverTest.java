@@ -82,10 +82,10 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         String id = enabled(alice);
         bob.chat(alice.jid, "1");
         alice.expectMessage("1");
-        loseNode(0);
         cluster.settle();
         TestCluster.Node standby = cluster.node(1);
         standby.jammed(true); // The handover waits for the last frames of the lost node.
+        loseNode(0);
         alice.resuming(standby, new Peer(cluster.loop(), (BareJid) alice.jid.bare()), id, 0);
         FederatedNetwork.awaitCondition(
                 "the session has moved", () -> standby.directory.waiting().isEmpty());

@@ -1,0 +1,155 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.xmpp.route.bus.FrameType;
+
+/** Reproduces the interleavings of moves, failures and deliveries that the delivery simulation has found. */
+final class FailoverRaceTest extends ArchiveFixture {
+
+    private void sendDirectly(Peer from, String body) {
+        chat(from, bob.jid.toString(), "<body>" + body + "</body><no-store xmlns='urn:xmpp:hints'/>");
+    }
+
+    @Test
+    void aStanzaIsAcknowledgedOnlyWhenItHasLeftTheFailoverBuffer() throws Exception {
+        enabled(alice);
+        String id = enabled(bob);
+        loseNode(1);
+        sendDirectly(alice, "buffered");
+        CompletableFuture<Integer> acknowledged = alice.safe();
+        cluster.settleAll();
+        assertFalse(acknowledged.isDone());
+
+        resumed(bob, 2, id, 0, 0).expectMessage("buffered");
+        assertEquals(1, await(acknowledged));
+    }
+
+    @Test
+    void aSenderThatMovesResendsWhatItsPreviousNodeBuffers() throws Exception {
+        String sender = enabled(alice);
+        String recipient = enabled(bob);
+        loseNode(1);
+        sendDirectly(alice, "1");
+        cluster.settleAll();
+
+        Peer moved = resumed(alice, 2, sender, 0, 0);
+        sendDirectly(moved, "1");
+        sendDirectly(moved, "2");
+        Peer resumed = resumed(bob, 2, recipient, 0, 0);
+        resumed.expectMessage("1");
+        resumed.expectMessage("2");
+        resumed.expectNothing();
+    }
+
+    @Test
+    void aDirectStanzaWaitsForAMessageThatItsSenderCommittedOnAnotherNode() throws Exception {
+        String id = enabled(alice);
+        cluster.log().lag(cluster.node(1).id, true);
+        alice.chat(bob.jid, "archived");
+        assertEquals(1, await(alice.safe()));
+
+        sendDirectly(resumed(alice, 2, id, 0, 1), "direct");
+        cluster.settleAll();
+        assertNull(bob.next());
+        cluster.log().lag(cluster.node(1).id, false);
+        bob.expectMessage("archived");
+        bob.expectMessage("direct");
+    }
+
+    @Test
+    void aMessageThatIsResentLateToANewSessionHasADelayStamp() throws Exception {
+        String id = enabled(alice);
+        cluster.node(0).barriersBlocked = true;
+        cluster.node(0).dropsFrames = frame -> !FrameType.isReplication(frame);
+        sendDirectly(alice, "in flight");
+        cluster.settle();
+        cluster.node(0).dropsFrames = frame -> false;
+        Peer next = cluster.node(2).client("bob", "b");
+        sendDirectly(alice, "later");
+        assertNull(next.expectMessage("later").child("delay", "urn:xmpp:delay"));
+
+        Peer moved = resumed(alice, 1, id, 0, 0);
+        sendDirectly(moved, "in flight");
+        sendDirectly(moved, "later");
+        assertNotNull(next.expectMessage("in flight").child("delay", "urn:xmpp:delay"));
+        next.expectNothing();
+    }
+
+    @Test
+    void theStandbyKeepsAMessageThatItAppliesBeforeTheFirstSnapshot() throws Exception {
+        cluster.log().lag(cluster.node(1).id, true);
+        alice.chat(bob.jid, "early");
+        cluster.settleAll();
+        String id = enabled(bob);
+        loseNode(1);
+
+        Peer resumed = resumed(bob, 2, id, 0, 0);
+        resumed.expectMessage("early");
+        resumed.expectNothing();
+    }
+
+    @Test
+    void aMessageThatIsAppliedButNotReplicatedReachesTheNextSession() throws Exception {
+        enabled(bob);
+        cluster.settle();
+        cluster.node(1).barriersBlocked = true;
+        cluster.node(1).dropsFrames = FrameType::isReplication;
+        alice.chat(bob.jid, "applied");
+        cluster.settleAll();
+        cluster.timers.advance(Duration.ofMillis(100));
+        cluster.settleAll();
+
+        cluster.kill(cluster.node(1));
+        Peer next = cluster.node(2).client("bob", "b").available(0);
+        cluster.declareLost(cluster.node(1));
+        next.expectMessage("applied");
+    }
+
+    @Test
+    void offlineMessagesAreNotRepeatedWhenTheirSessionMoves() throws Exception {
+        bobLeaves();
+        alice.chat(bob.jid, "offline");
+        cluster.settleAll();
+        Peer next = cluster.node(1).client("bob", "b");
+        String id = enabled(next);
+        next.available(0).expectMessage("offline");
+        await(next.safe());
+
+        Peer moved = resumed(next, 2, id, 0, 1);
+        cluster.settleAll();
+        assertEquals(
+                1, moved.drained().stream().filter(Message.class::isInstance).count());
+    }
+
+    @Test
+    void aResumptionDoesNotWaitAgainForTheLastFramesOfALostNode() throws Exception {
+        String id = enabled(bob);
+        loseNode(1);
+        cluster.settle();
+        cluster.node(2).jammed(true);
+        resumed(bob, 2, id, 0, 0);
+        cluster.node(2).jammed(false);
+    }
+
+    @Test
+    void theLateWithdrawalOfAStandbyDoesNotDeleteItsSuccessor() throws Exception {
+        TestCluster.Node previous = cluster.node(1);
+        cluster.log().stall(previous.id);
+        previous.standbys.setAcceptsReplicas(false);
+        cluster.declareLost(previous);
+        cluster.settle();
+        assertEquals(cluster.node(2).id, cluster.node(0).standbys.standbyOf(cluster.node(0).id));
+
+        cluster.log().release(previous.id);
+        cluster.settle();
+        assertEquals(cluster.node(2).id, cluster.node(0).standbys.standbyOf(cluster.node(0).id));
+    }
+}
