@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.trestle.protocol.stanza.Message;
+
 import org.trestle.xmpp.route.bus.FrameType;
 
 /** Reproduces the interleavings of moves, failures and deliveries that the delivery simulation has found. */
@@ -123,10 +123,7 @@ final class FailoverRaceTest extends ArchiveFixture {
         next.available(0).expectMessage("offline");
         await(next.safe());
 
-        Peer moved = resumed(next, 2, id, 0, 1);
-        cluster.settleAll();
-        assertEquals(
-                1, moved.drained().stream().filter(Message.class::isInstance).count());
+        resumed(next, 2, id, 2, 1).expectNothing();
     }
 
     @Test

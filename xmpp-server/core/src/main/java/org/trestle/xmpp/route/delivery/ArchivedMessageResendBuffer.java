@@ -90,7 +90,7 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
             // The inner task runs behind the one that sends the loop's replication records.
             fromLog.afterQueued(
                     loop,
-                    (int) CONFIRMATION_INTERVAL.toMillis(),
+                    0,
                     () -> loop.execute(() -> cluster.bus().onAcknowledged(() -> acknowledged.complete(null))));
         }
         return CompletableFuture.allOf(loops.toArray(CompletableFuture[]::new));
