@@ -1,14 +1,14 @@
 package org.trestle.cluster.state;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.regex.Pattern;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
@@ -74,7 +74,9 @@ public final class StandbySelector implements StandbyAssignment {
     static @Nullable Standby read(@Nullable Row row) {
         String[] fields =
                 row == null ? new String[0] : new String(row.value(), StandardCharsets.US_ASCII).split(" ", -1);
-        return fields.length == 2 && NODE.matcher(fields[0]).matches() && EPOCH.matcher(fields[1]).matches()
+        return fields.length == 2
+                        && NODE.matcher(fields[0]).matches()
+                        && EPOCH.matcher(fields[1]).matches()
                 ? new Standby(new NodeId(fields[0]), Long.parseLong(fields[1]))
                 : null;
     }

@@ -1,12 +1,12 @@
 package org.trestle.deploy.simulation;
 
+import ch.qos.logback.classic.Level;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.time.Duration;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.IOException;
-import ch.qos.logback.classic.Level;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
@@ -61,7 +61,13 @@ public final class Campaign {
                         first,
                         outcome.seed(),
                         failed,
-                        events, ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO).toSeconds(), exceptions);
+                        events,
+                        ProcessHandle.current()
+                                .info()
+                                .totalCpuDuration()
+                                .orElse(Duration.ZERO)
+                                .toSeconds(),
+                        exceptions);
             }
         }
         System.exit(failed == 0 ? 0 : 1);

@@ -1,6 +1,5 @@
 package org.trestle.deploy.simulation;
 
-import org.trestle.deploy.simulation.cluster.LinkObserver;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,6 +14,7 @@ import org.trestle.deploy.history.HistoryEvent;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryVerdict;
 import org.trestle.deploy.history.HistoryVerdict.Finding;
+import org.trestle.deploy.simulation.cluster.LinkObserver;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.workload.Workload;
 
@@ -159,7 +159,9 @@ final class Guarantee {
             return "interrupted move";
         }
         if (finding.reason().contains("in another order than the archive")
-                && finding.events().stream().map(this::sendOf).anyMatch(each -> each != null && isRepeatedOnNewStream(each))) {
+                && finding.events().stream()
+                        .map(this::sendOf)
+                        .anyMatch(each -> each != null && isRepeatedOnNewStream(each))) {
             return "link that could not resume";
         }
         if ((isLoss || isDuplicate || finding.reason().contains("in another order than the archive"))
@@ -225,7 +227,8 @@ final class Guarantee {
     private boolean hasSendersNodeFailed(HistoryEvent send) {
         String node = send.actor().equals(Workload.REMOTE_USER) ? links.receiverOf(send.argument(1)) : send.node();
         return outages.stream()
-                .anyMatch(outage -> outage.isFailure() && outage.node().equals(node) && outage.toMicros() > send.micros());
+                .anyMatch(outage ->
+                        outage.isFailure() && outage.node().equals(node) && outage.toMicros() > send.micros());
     }
 
     /**
@@ -236,8 +239,7 @@ final class Guarantee {
         return suspensions.stream()
                 .filter(suspension -> client.startsWith(suspension.user()))
                 .anyMatch(suspension -> outages.stream()
-                        .anyMatch(outage ->
-                                outage.toMicros() > afterMicros && interrupts(outage, suspension, client)));
+                        .anyMatch(outage -> outage.toMicros() > afterMicros && interrupts(outage, suspension, client)));
     }
 
     private boolean interrupts(Faults.Outage outage, SimCluster.Suspension suspension, String client) {
@@ -260,7 +262,9 @@ final class Guarantee {
                 .filter(outage -> outage.toMicros() > send.micros())
                 .toList();
         return links.isRepeatedOnNewStream(send.argument(1))
-                && (later.size() > 1 || later.stream().anyMatch(outage -> !outage.isCrash()) || links.usedReverseDirection(send.argument(1)));
+                && (later.size() > 1
+                        || later.stream().anyMatch(outage -> !outage.isCrash())
+                        || links.usedReverseDirection(send.argument(1)));
     }
 
     private boolean hasLostSession(String client) {

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-
 import org.trestle.xmpp.route.bus.FrameType;
 
 /** Reproduces the interleavings of moves, failures and deliveries that the delivery simulation has found. */

@@ -23,7 +23,9 @@ final class Inbox {
         boolean isError = type.equals("error");
         History.Sent sent = history.find(body == null || isError ? stanza.attribute("id") : body.text());
         if (stanza.name().equals("presence")) {
- if (type.isEmpty() && from.startsWith(Workload.ROOM + "@")) { peer.occupants.add(from.substring(from.indexOf('/') + 1)); }
+            if (type.isEmpty() && from.startsWith(Workload.ROOM + "@")) {
+                peer.occupants.add(from.substring(from.indexOf('/') + 1));
+            }
             if (type.equals("unavailable") && from.startsWith(Workload.ROOM + "@") && !peer.isStopped()) {
                 history.record(
                         peer.name,

@@ -1,9 +1,9 @@
 package org.trestle.deploy.simulation.workload;
 
-import java.util.HashSet;
-import java.util.Set;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
@@ -27,6 +27,7 @@ abstract class Peer {
 
     /** The nicknames of the occupants whose presence this peer has received. */
     final Set<String> occupants = new HashSet<>();
+
     private final long timeoutMillis;
     private @Nullable SimSocket socket;
     private Tokenizer tokenizer;

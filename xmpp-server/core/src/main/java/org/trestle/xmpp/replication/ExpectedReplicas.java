@@ -1,16 +1,16 @@
 package org.trestle.xmpp.replication;
 
-import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.time.Timers;
-import org.trestle.xmpp.policy.JidPriorityClassifier;
-import org.trestle.cluster.budget.ResourceBudget;
-import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.NodeId;
-import java.util.function.Predicate;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.ResourceBudget;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
 
 /**
  * Collects the stanzas from the log for sessions whose first snapshot is about to arrive, because they were just bound to or moved

@@ -1,7 +1,5 @@
 package org.trestle.xmpp.replication;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -10,6 +8,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
@@ -88,7 +88,13 @@ final class HandoverFallback {
                         .call(fetch.standby, SUBJECT, fetch.moveId.getBytes(StandardCharsets.UTF_8))
                         .thenAccept(
                                 state -> result.complete(SessionReplica.readHandover(Unpooled.wrappedBuffer(state))))
-   .exceptionally(failure -> { LOG.info("node={} did not hand over the replica of a moving session: {}", fetch.standby, failure.toString()); return null; });
+                        .exceptionally(failure -> {
+                            LOG.info(
+                                    "node={} did not hand over the replica of a moving session: {}",
+                                    fetch.standby,
+                                    failure.toString());
+                            return null;
+                        });
             }
         }
     }

@@ -213,7 +213,8 @@ final class ReplicaStore implements SessionReplicas {
     public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry, boolean copy) {
         if (expected.contains(session)) {
             boolean shared = stanza.content() == lastFromLog;
-            expected.append(session, early -> early.appendFromLog(stanza, logIndex, indexInEntry, copy, shared, limits));
+            expected.append(
+                    session, early -> early.appendFromLog(stanza, logIndex, indexInEntry, copy, shared, limits));
             lastFromLog = stanza.content();
         }
         SessionReplica replica = replicas.get(session);

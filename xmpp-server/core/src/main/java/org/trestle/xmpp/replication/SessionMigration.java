@@ -141,11 +141,7 @@ final class SessionMigration implements RemoteResumption {
      * session then waits here for its client to resume.
      */
     CompletionStage<ResumeResult> adopt(Binding from, EventLoop loop) {
-        return migrate(
-                new DisconnectedPlaceholderStream(loop),
-                from,
-                null,
-                () -> submitMove(from));
+        return migrate(new DisconnectedPlaceholderStream(loop), from, null, () -> submitMove(from));
     }
 
     private CompletionStage<ResumeResult> migrate(
@@ -159,7 +155,7 @@ final class SessionMigration implements RemoteResumption {
         if (incoming.putIfAbsent(session.id(), now) != null) {
             return CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
-        
+
         CompletableFuture<ResumeResult> result = new CompletableFuture<>();
         // The move of an earlier attempt that had timed out may take effect first, and make this one fail.
         CompletionStage<Optional<Binding>> requested = move.get();

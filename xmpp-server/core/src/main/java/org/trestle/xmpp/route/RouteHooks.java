@@ -1,9 +1,8 @@
 package org.trestle.xmpp.route;
 
-import java.util.function.ObjLongConsumer;
 import java.util.List;
 import java.util.function.BiPredicate;
-import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;

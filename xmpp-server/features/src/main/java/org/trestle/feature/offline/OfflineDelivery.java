@@ -1,12 +1,11 @@
 package org.trestle.feature.offline;
 
-import java.util.List;
-import org.trestle.xmpp.session.SessionAttribute;
 import io.micrometer.core.instrument.Counter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -34,6 +33,7 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.MessageStorageHooks;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionAttribute;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
 /**
@@ -264,8 +264,8 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
             tables.commit(claim)
                     .whenComplete((outcome, failed) -> session.onLoop(() -> {
                         now.busy = false;
- now.claiming = false;
- if (failed == null) {
+                        now.claiming = false;
+                        if (failed == null) {
                             // Continue the delivery whether or not this session obtained the reservation of the offline
                             // messages. If another session obtained it first, that session may have ended since.
                             available(session);

@@ -1,7 +1,5 @@
 package org.trestle.xmpp.route.delivery;
 
-import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
-import org.trestle.xmpp.endpoint.Endpoints;
 import io.netty.channel.EventLoop;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -25,6 +23,8 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 import org.trestle.xmpp.session.FailoverRouting;
 
 /**
@@ -78,7 +78,13 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
         this.timers = dependencies.timers();
         this.failover = failover;
         this.subscription = cluster.directory().listen(this);
-        cluster.rpc().register(SUBJECT, request -> request.length > 0 ? confirmedRange() : confirmedRange().thenCompose(range -> replicated().thenApply(done -> range)));
+        cluster.rpc()
+                .register(
+                        SUBJECT,
+                        request -> request.length > 0
+                                ? confirmedRange()
+                                : confirmedRange()
+                                        .thenCompose(range -> replicated().thenApply(done -> range)));
     }
 
     /** Completes when the event loops have run the deliveries that are queued now, and the standby has the results. */
@@ -89,9 +95,7 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
             loops.add(acknowledged);
             // The inner task runs behind the one that sends the loop's replication records.
             fromLog.afterQueued(
-                    loop,
-                    0,
-                    () -> loop.execute(() -> cluster.bus().onAcknowledged(() -> acknowledged.complete(null))));
+                    loop, 0, () -> loop.execute(() -> cluster.bus().onAcknowledged(() -> acknowledged.complete(null))));
         }
         return CompletableFuture.allOf(loops.toArray(CompletableFuture[]::new));
     }
@@ -203,7 +207,9 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
             session.hasEnded = true;
         }
         // Ask at once: a node that is shutting down ends its sessions, and stops answering soon afterwards.
-        cluster.bus().loop().execute(() -> requestConfirmation(binding.node(), cause == ClusterSessionDirectory.Cause.CLOSED));
+        cluster.bus()
+                .loop()
+                .execute(() -> requestConfirmation(binding.node(), cause == ClusterSessionDirectory.Cause.CLOSED));
     }
 
     @Override

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.route.delivery;
 
-import org.trestle.xmpp.session.FailoverRouting;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -25,6 +24,7 @@ import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
+import org.trestle.xmpp.session.FailoverRouting;
 
 /**
  * Buffers stanzas for a session whose node was lost and whose client has not resumed yet. Each event loop buffers its
@@ -56,6 +56,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
 
         /** Completes when other nodes have also acknowledged the released stanzas. */
         final CompletableFuture<Void> forwarded = new CompletableFuture<>();
+
         final Binding recipient;
         long bytes;
 

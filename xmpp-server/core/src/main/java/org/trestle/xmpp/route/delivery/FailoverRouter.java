@@ -1,11 +1,11 @@
 package org.trestle.xmpp.route.delivery;
 
-import org.jspecify.annotations.Nullable;
-import java.util.concurrent.CompletionStage;
-import java.util.List;
 import java.time.Instant;
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;

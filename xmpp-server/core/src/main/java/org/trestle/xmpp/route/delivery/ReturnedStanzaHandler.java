@@ -144,7 +144,11 @@ public final class ReturnedStanzaHandler {
     private void message(Message message, Jid to, Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {
         boolean copy = routed.recipient() == RecipientSelectionMode.EACH;
         Envelope rerouted = new Envelope(
-                UndeliveredStanzaPolicy.withDelayStamp(message, returnedFrame.at()), null, 1, routed.session(), routed.number());
+                UndeliveredStanzaPolicy.withDelayStamp(message, returnedFrame.at()),
+                null,
+                1,
+                routed.session(),
+                routed.number());
         Binding currentSession = currentSession(to, routed.endpoint());
         if (currentSession != null && routed.recipient() != RecipientSelectionMode.ADDRESS) {
             if (!delivery.deliverTo(currentSession, routed.recipient(), rerouted)) {

@@ -1,7 +1,5 @@
 package org.trestle.xmpp.route.delivery;
 
-import org.trestle.protocol.stanza.Iq;
-import org.trestle.protocol.stanza.Message;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +9,8 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -227,7 +227,9 @@ public final class StanzaDispatcher {
                 return;
             }
         }
-        if (presence != null && presence.type() == Presence.Type.AVAILABLE && presenceTracker.refuses(presence, envelope, endpoint)) {
+        if (presence != null
+                && presence.type() == Presence.Type.AVAILABLE
+                && presenceTracker.refuses(presence, envelope, endpoint)) {
             refuse(endpoint, envelope);
             return;
         }

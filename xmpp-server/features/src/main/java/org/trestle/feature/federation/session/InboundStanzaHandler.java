@@ -1,6 +1,5 @@
 package org.trestle.feature.federation.session;
 
-import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -30,6 +29,7 @@ import org.trestle.protocol.xml.Token;
 import org.trestle.xmpp.endpoint.PendingCommits;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.stream.StreamError.Condition;
+import org.trestle.xmpp.stream.StreamLevelXmlBuilder;
 
 /**
  * Checks, counts and routes the stanzas that arrive on one authenticated stream. This is the only way by which a remote
