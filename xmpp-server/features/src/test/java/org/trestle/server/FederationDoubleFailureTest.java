@@ -23,6 +23,8 @@ import org.trestle.xmpp.route.bus.FrameType;
 final class FederationDoubleFailureTest {
     private static final int MESSAGES = 20;
     private static final int APPEND_FRAME = 4;
+    private static final int TRIM_FRAME = 5;
+    private static final int DROP_FRAME = 7;
     private static final String REQUEST_ACK = "<r xmlns='urn:xmpp:sm:3'/>";
     private static final String PING = "<iq type='get' id='local' to='a.test'><ping xmlns='urn:xmpp:ping'/></iq>";
 
@@ -99,6 +101,26 @@ final class FederationDoubleFailureTest {
     private int standbyOf(int node, int position) {
         NodeId id = a.cluster.node(node).standbys.majority().get(position).node();
         return a.cluster.nodes.stream().map(each -> each.id).toList().indexOf(id);
+    }
+
+    @Test
+    void aStandbyThatHasLostItsReplicaGetsItAgain() throws Exception {
+        start(3);
+        AtomicInteger trims = new AtomicInteger();
+        a.cluster.node(0).dropsFrames = frame -> {
+            int kind = frame.readerIndex() + 1;
+            if (FrameType.of(frame) == FrameType.FEDERATION
+                    && frame.getByte(kind) == TRIM_FRAME
+                    && trims.getAndIncrement() == 0) {
+                frame.setByte(kind, DROP_FRAME); // The owner does not know that the standby deletes the replica.
+            }
+            return false;
+        };
+        for (int i = 1; i <= MESSAGES; i++) {
+            alice.send(chat("bob@b.test/r", i) + REQUEST_ACK).until("<a [^>]*h=." + i);
+        }
+        a.lose(0);
+        expectAllOnceAndInOrder();
     }
 
     @Test

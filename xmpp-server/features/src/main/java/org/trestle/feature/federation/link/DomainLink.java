@@ -1,5 +1,6 @@
 package org.trestle.feature.federation.link;
 
+import org.trestle.cluster.api.Cluster;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -61,6 +62,7 @@ final class DomainLink {
 
     private @Nullable LinkSender sender;
     private @Nullable OutboundStream reverseStream;
+    private boolean hasRequestedReplica;
     private int holds;
     private long relayUntilNanos;
     private long usedNanos;
@@ -239,9 +241,13 @@ final class DomainLink {
         if (ownership.change(next)) {
             becomeOwner();
         } else {
+            boolean wasOwner = sender != null;
             stopSending(next != null && next.hasReplica());
             confirmationRequests.clear();
             replica.ownerChanged(next);
+            if (wasOwner && next != null) {
+                requestMissingReplica(next.node()); // The new owner may have sent its queue already.
+            }
         }
         advance();
     }
@@ -351,9 +357,32 @@ final class DomainLink {
         } else if (kind == FederationFrameType.HAND_OVER) {
             if (from.equals(ownership.node())) {
                 ownership.claimWithOwnersReplica();
+ requestMissingReplica(from);
+ }
+        } else if (kind == FederationFrameType.RESYNCHRONIZE) {
+            if (sender != null) {
+                sender.resendQueue(from);
             }
         } else if (sender == null) {
             replica.apply(from, kind, in);
+            if (kind == FederationFrameType.TRIM) {
+                requestMissingReplica(from);
+            }
+        }
+    }
+
+    /**
+     * Asks the owner for its queue if this node lacks it, at most once a second. The queue may have arrived before this node
+     * knew of the change of ownership, and the owner would otherwise rely on a replica that does not exist.
+     */
+    private void requestMissingReplica(NodeId owner) {
+        if (!hasRequestedReplica
+                && owner.equals(ownership.node())
+                && !owner.equals(services.cluster.self())
+                && !replica.hasQueueOf(owner)
+                && services.cluster.level() >= Cluster.LEVEL_VERIFIED_DATA) {
+            hasRequestedReplica = true;
+            services.cluster.bus().sendOrQueue(owner, FederationFrameType.RESYNCHRONIZE.about(pair.key()));
         }
     }
 
@@ -407,6 +436,7 @@ final class DomainLink {
     boolean tick(long now, Set<NodeId> up, boolean crowded) {
         StanzaError error = StanzaError.of(
                 StanzaError.Condition.REMOTE_SERVER_TIMEOUT, "no node could take over the link to " + pair.remote());
+        hasRequestedReplica = false;
         forwarder.tick(now, error);
         buffer.bounceExpired(now, error);
         if (sender == null) {

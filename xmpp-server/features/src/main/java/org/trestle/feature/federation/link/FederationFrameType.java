@@ -40,7 +40,9 @@ enum FederationFrameType {
      */
     CONFIRM(10),
     /** The answer to {@link #CONFIRM}, with its token. */
-    CONFIRMED(11);
+    CONFIRMED(11),
+    /** Sent to the owner of a link by a node that may be its standby, but has no replica: asks for the whole queue. */
+    RESYNCHRONIZE(12);
 
     private static final FederationFrameType[] ALL = values();
 

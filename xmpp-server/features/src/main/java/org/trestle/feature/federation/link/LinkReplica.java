@@ -109,6 +109,10 @@ final class LinkReplica {
         }
     }
 
+    boolean hasQueueOf(NodeId source) {
+        return queueOf(source) != null;
+    }
+
     private @Nullable OutboundQueue queueOf(NodeId source) {
         if (arriving != null && arriving.source().equals(source)) {
             return arriving.queue();

@@ -1,5 +1,6 @@
 package org.trestle.feature.federation.link;
 
+import org.trestle.cluster.api.NodeId;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -368,6 +369,10 @@ final class LinkSender {
                             "this server does not reach " + pair.remote()));
         }
         connect();
+    }
+
+    void resendQueue(NodeId to) {
+        replicator.resendQueue(to);
     }
 
     void standbyChanged() {

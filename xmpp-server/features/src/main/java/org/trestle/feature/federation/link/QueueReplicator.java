@@ -52,6 +52,13 @@ final class QueueReplicator {
         }
     }
 
+    /** Sends the whole queue again to a node that has asked for it, if that node is a standby. */
+    void resendQueue(NodeId node) {
+        if (services.standby.nodes().contains(node)) {
+            sendQueue(node);
+        }
+    }
+
     private void dropFormerStandbys() {
         for (NodeId node : List.copyOf(replicas)) {
             if (!services.standby.nodes().contains(node)) {
