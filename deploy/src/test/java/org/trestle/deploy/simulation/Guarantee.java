@@ -82,7 +82,10 @@ final class Guarantee {
         boolean isCommitFailure = returned.argument(2).matches(".*(cluster|quorum).*");
         // A node does not expect a session whose move has timed out, and may pass its stanzas back until they bounce.
         boolean isLateMove = haveCommitsTimedOut && returned.argument(2).contains("cannot-be-reached");
+        // A node that stops returns the stanzas of a link that no other node could claim in time.
+        boolean isLateClaim = haveCommitsTimedOut && returned.argument(2).contains("this-server-is-stopping");
         return isCommitFailure
+                || isLateClaim
                 || isLateMove
                 || Stream.of(send.actor(), send.argument(0))
                         .anyMatch(peer -> peer.equals(Workload.BRIDGE) || hasLostSession(peer))
