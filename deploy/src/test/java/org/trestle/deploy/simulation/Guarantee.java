@@ -131,6 +131,9 @@ final class Guarantee {
         if (isOrder && isOvertakenInFailover(finding, recipient)) {
             return "order during a failover";
         }
+        if (isOrder && isResentAfterError(send)) {
+            return "resent after an error";
+        }
         if ((isOrder || finding.reason().contains("was delivered, and is not in the archive"))
                 && follows(send, sender, EventType.BINDS)) {
             return "new session of the sender";
@@ -268,6 +271,19 @@ final class Guarantee {
                 && (later.size() > 1
                         || later.stream().anyMatch(outage -> !outage.isCrash())
                         || links.usedReverseDirection(send.argument(1)));
+    }
+
+    /** Returns whether a stanza was returned with an error, and its sender then resumed and resent it. */
+    private boolean isResentAfterError(HistoryEvent send) {
+        long acknowledged = all(send.actor(), EventType.ACKED)
+                .filter(event -> event.argument(1).equals(send.argument(1)))
+                .mapToLong(HistoryEvent::line)
+                .min()
+                .orElse(Long.MAX_VALUE);
+        return all(send.actor(), EventType.RETURNED)
+                        .anyMatch(event -> event.argument(1).equals(send.argument(1)))
+                && all(send.actor(), EventType.RESUMES)
+                        .anyMatch(event -> event.line() > send.line() && event.line() < acknowledged);
     }
 
     private boolean hasLostSession(String client) {

@@ -1,6 +1,5 @@
 package org.trestle.feature.federation.link;
 
-import org.trestle.cluster.api.Cluster;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -11,6 +10,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.feature.federation.link.LinkOwnerNodeStore.Owner;
@@ -357,8 +357,8 @@ final class DomainLink {
         } else if (kind == FederationFrameType.HAND_OVER) {
             if (from.equals(ownership.node())) {
                 ownership.claimWithOwnersReplica();
- requestMissingReplica(from);
- }
+                requestMissingReplica(from);
+            }
         } else if (kind == FederationFrameType.RESYNCHRONIZE) {
             if (sender != null) {
                 sender.resendQueue(from);

@@ -1,6 +1,5 @@
 package org.trestle.feature.federation.link;
 
-import org.trestle.cluster.api.NodeId;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -8,6 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.time.Timers;
 import org.trestle.feature.federation.connect.ConnectionStepResult;
