@@ -8,7 +8,7 @@ import { logIn, PHONE } from "./console-user.mjs";
 
 const [address, pictures] = process.argv.slice(2);
 const MARKUP = "<img src=x onerror=alert(1)>";
-const PATHS = ["users", "users/import", "sessions", "spaces", "rooms", "bridges", "relays", "federation", "certificates", "log"];
+const PATHS = ["users", "users/import", "users/groups", "users/links", "sessions", "spaces", "rooms", "bridges", "relays", "federation", "certificates", "log"];
 const setup = { browser: await launch(), address, pictures, problems: [] };
 const { page, dialog, button, text, row, open, finish, picture } = await logIn(setup, "admin");
 

@@ -1,8 +1,8 @@
 // A user manages spaces in the browser, for SpacesPageIT. Usage: node spaces.mjs ORIGIN [PICTURES]. The user alice has the password in
 // the environment variable PASSWORD, and a quota of two spaces. Every state is checked with axe-core at desktop and phone width.
 import assert from "node:assert/strict";
-import axe from "axe-core";
 import { launch, visitor } from "./chromium.mjs";
+import { inspect as inspectPage } from "./inspect.mjs";
 
 const [origin, pictures] = process.argv.slice(2);
 const NAME = "<img src=x onerror=alert(1)> Planning for the quarter, with a name that needs more than one line";
@@ -18,18 +18,7 @@ async function open(locale) {
   return page;
 }
 
-async function inspect(page, name) {
-  for (const [device, width, height, colorScheme] of [["desktop", 1280, 800, "light"], ["phone", 360, 740, "dark"]]) {
-    await page.setViewportSize({ width, height });
-    await page.emulateMedia({ colorScheme });
-    await page.evaluate(`window.axe || (0, eval)(${JSON.stringify(axe.source)}); new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))`);
-    if (pictures) await page.screenshot({ path: `${pictures}/spaces-${name}-${device}.png` });
-    const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ["violations"], preload: false }));
-    const findings = violations.flatMap(({ id, nodes }) => nodes.map(({ target }) => `${id} at ${target}`));
-    if (await page.evaluate(() => document.documentElement.scrollWidth > innerWidth)) findings.push("it is wider than the screen");
-    if (findings.length) console.log(`FAILED ${name} on a ${device}: ${findings.join("; ")}`);
-  }
-}
+const inspect = (page, name) => inspectPage(page, `spaces-${name}`, pictures);
 
 async function signIn(page, password) {
   await page.locator("#user").fill("alice");

@@ -4,11 +4,10 @@ import {calendarFile} from './calendar.js';
 import {showDialog} from './controls.js';
 import {xml} from './xmpp.js';
 import {copy, toast} from '../shared/components.js';
-import {el, svg} from '../shared/dom.js';
+import {el} from '../shared/dom.js';
 import {formatNumber, t} from '../shared/i18n.js';
+import {qrCode} from '../shared/qr-code.js';
 
-/** The light border that a QR code needs, in modules. */
-const QUIET_ZONE = 4;
 const DURATIONS_MINUTES = [30, 60, 90, 120], HALF_HOUR_MILLIS = 30 * 60_000;
 
 /**
@@ -29,18 +28,10 @@ export async function showInvitation({client, admission, isExtended}, ownLink) {
     ...(passcode ? [`${t('join.passcode')}: ${passcode}`] : [])];
   const text = lines.join('\n').replace(/\n{3,}/, '\n\n');
   showDialog(t('join.invite.title'),
-    el('div', {class: 'invitation'}, el('div', {}, ...text.split('\n').map((line) => el('p', {dir: 'auto'}, line))), read('qr') && qrCode(read('qr'))),
+    el('div', {class: 'invitation'}, el('div', {}, ...text.split('\n').map((line) => el('p', {dir: 'auto'}, line))), read('qr') && qrCode(read('qr'), t('join.invite.qr'))),
     el('div', {class: 'actions'}, el('button', {class: 'button main', type: 'button', onclick: () => copy(text)}, t('join.invite.copy')),
       link && el('button', {class: 'button', type: 'button', onclick: () => copy(link)}, t('join.invite.copy-link'))),
     calendarFields({title: name, description: text, link: link || page}), done);
-}
-
-/** @param {string} modules the rows of the code, in which 1 is a dark module */
-function qrCode(modules) {
-  const rows = modules.split(' '), size = rows.length + 2 * QUIET_ZONE;
-  const path = rows.flatMap((row, y) => [...row.matchAll(/1+/g)].map(({0: run, index}) => `M${index + QUIET_ZONE} ${y + QUIET_ZONE}h${run.length}v1h-${run.length}z`));
-  return svg('svg', {class: 'qr', viewBox: `0 0 ${size} ${size}`, role: 'img', 'aria-label': t('join.invite.qr'), 'shape-rendering': 'crispEdges'},
-    svg('rect', {width: size, height: size, fill: '#fff'}), svg('path', {d: path.join(''), fill: '#000'}));
 }
 
 /** @param {{title: string, description: string, link: string}} event */

@@ -1,5 +1,6 @@
 // The fields and dialogs of the page for spaces.
-import {el, fill} from '../shared/dom.js';
+import {el} from '../shared/dom.js';
+import {field, form} from '../shared/form.js';
 import {t} from '../shared/i18n.js';
 import {problemOf} from './requests.js';
 
@@ -8,39 +9,6 @@ import {problemOf} from './requests.js';
 
 /** The characters that XML can carry. Any other would end the XMPP stream. */
 const TEXT = '[^\\p{Cc}\\p{Cs}\\uFFFE\\uFFFF]*';
-
-/**
- * @param {HTMLInputElement} input
- * @param {string} label
- * @param {string} [hint]
- */
-export function field(input, label, hint) {
-  if (hint) input.setAttribute('aria-describedby', `${input.id}-hint`);
-  const parts = [el('label', {for: input.id}, label), input];
-  return el('div', {class: input.type === 'checkbox' ? 'check' : 'field'}, ...(input.type === 'checkbox' ? parts.reverse() : parts),
-    hint && el('span', {class: 'hint', id: `${input.id}-hint`}, hint));
-}
-
-/**
- * Creates a form that cannot be submitted twice at once, and that shows why its action has failed.
- * @param {HTMLElement[]} content
- * @param {HTMLElement[]} buttons the first submits the form
- * @param {() => Promise<string | undefined>} action resolves to the text of a problem, if there is one
- */
-export function form(content, buttons, action) {
-  const problem = el('p', {class: 'problem', role: 'alert'});
-  let busy = false;
-  return el('form', {onsubmit: async (/** @type {SubmitEvent} */ event) => {
-    event.preventDefault();
-    if (busy) return;
-    busy = true;
-    buttons[0].setAttribute('aria-disabled', 'true');
-    fill(problem);
-    fill(problem, await action());
-    buttons[0].removeAttribute('aria-disabled');
-    busy = false;
-  }}, ...content, problem, el('div', {class: 'actions'}, ...buttons));
-}
 
 /**
  * Shows a modal dialog, which stays open with its input until the action has succeeded.

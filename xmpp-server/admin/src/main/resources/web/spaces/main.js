@@ -3,8 +3,9 @@ import {Client} from '../guest/client.js';
 import {XmppError} from '../guest/xmpp.js';
 import {brand, copyableText, emptyState, statusBadge, toast} from '../shared/components.js';
 import {byId, el, fill, fillIfChanged} from '../shared/dom.js';
+import {field, form} from '../shared/form.js';
 import {loadTexts, t} from '../shared/i18n.js';
-import {deleteSpace, editSpace, field, form, replaceLink} from './forms.js';
+import {deleteSpace, editSpace, replaceLink} from './forms.js';
 import {changeSpace, listSpaces, problemOf} from './requests.js';
 
 /**

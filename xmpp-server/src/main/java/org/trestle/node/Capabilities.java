@@ -18,6 +18,7 @@ import org.trestle.feature.edge.admin.EdgeCapability;
 import org.trestle.feature.federation.admin.FederationCapability;
 import org.trestle.feature.gateway.GatewayCapability;
 import org.trestle.feature.groups.GroupsCapability;
+import org.trestle.feature.invitation.InvitationCapability;
 import org.trestle.feature.jitsi.admin.JitsiCapability;
 import org.trestle.feature.ldap.LdapCapability;
 import org.trestle.feature.mam.ArchiveEnableDisableCommands;
@@ -128,6 +129,9 @@ public final class Capabilities {
                     RoomAdminCommands::definitions,
                     (node, core) -> new RoomAdminCommands(node.cluster(), core.store::storedDataOf)),
             capability(RegistrationCapability.DECLARATION, (node, core) -> RegistrationCapability.install(node)),
+            capability(
+                    InvitationCapability.DECLARATION,
+                    (node, core) -> InvitationCapability.install(node, () -> CallsCapability.guestUrl(node))),
             capability(ContactCapability.DECLARATION, (node, core) -> ContactCapability.install(node)),
             capability(PushCapability.DECLARATION, (node, core) -> PushCapability.install(node)),
             commands(

@@ -106,6 +106,8 @@ final class EdgeClientsTest {
                 "/join",
                 "/join/1234",
                 "/guest/join.js",
+                "/invite",
+                "/invite/main.js",
                 "/spaces",
                 "/spaces/main.js",
                 "/shared/base.css",

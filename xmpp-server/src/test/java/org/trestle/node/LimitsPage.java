@@ -29,6 +29,7 @@ final class LimitsPage {
             "/",
             "/.well-known/acme-challenge/…",
             "/.well-known/host-meta",
+            "/api/invite/accept",
             "/api/join",
             "/api/join/identity",
             "/api/login",

@@ -71,6 +71,13 @@ public record Change(List<Op> ops, List<byte[]> records, long recordTime) {
             return this;
         }
 
+        /** Adds the writes and records of another change. */
+        public Builder add(Change other) {
+            ops.addAll(other.ops());
+            other.records().forEach(record -> record(record, other.recordTime()));
+            return this;
+        }
+
         /** Adds a record that was submitted at {@code time}, in milliseconds since 1970. */
         public Builder record(byte[] record, long time) {
             if (records.isEmpty()) {

@@ -31,6 +31,14 @@ public enum LimitedRate {
             "The login is refused."),
     REGISTRATIONS(
             new RateLimit(5, Duration.ofHours(1)), "In-band registrations per network", "The registration is refused."),
+    INVITATIONS(
+            new RateLimit(20, Duration.ofDays(1)),
+            "Invitations that a user who is no administrator creates from a client",
+            "`resource-constraint`."),
+    INVALID_INVITATIONS(
+            RateLimit.oneEvery(Duration.ofSeconds(30), 20),
+            "Invalid invitation and reset links per network, on the landing page and again on client streams",
+            "Status 429, or `resource-constraint`."),
 
     // Calls and the join page.
     CALL_QUALITY_REPORTS(

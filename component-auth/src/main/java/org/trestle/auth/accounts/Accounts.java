@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import org.trestle.auth.fast.FastTokenStore;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 
 /**
@@ -26,6 +27,9 @@ public interface Accounts {
     /** Adds an account. Fails if it exists, or if the JID or the password is invalid. */
     CompletionStage<Account> add(String jid, String password, boolean admin);
 
+    /** Adds an ordinary account and applies {@code also} atomically with that. Fails if a condition of those writes fails. */
+    CompletionStage<Account> add(String jid, String password, Change also);
+
     /** Adds a guest account, which is deleted with all its data at {@code expiry}. */
     CompletionStage<Account> addGuest(String jid, String password, Instant expiry);
 
@@ -43,6 +47,9 @@ public interface Accounts {
 
     /** Replaces the password of an existing account, and revokes all its credentials. */
     CompletionStage<Void> passwd(String jid, String password);
+
+    /** Like {@link #passwd(String, String)}, and applies {@code also} atomically with it. */
+    CompletionStage<Void> passwd(String jid, String password, Change also);
 
     /**
      * Changes the password at the request of one of the account's sessions. Revokes all credentials except that

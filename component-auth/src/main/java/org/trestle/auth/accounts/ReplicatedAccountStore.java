@@ -109,7 +109,12 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
 
     @Override
     public CompletionStage<Account> add(String jid, String password, boolean admin) {
-        return add(jid, password, admin, AccountStatus.DEFAULT);
+        return add(jid, password, admin, AccountStatus.DEFAULT, Change.of().build());
+    }
+
+    @Override
+    public CompletionStage<Account> add(String jid, String password, Change also) {
+        return add(jid, password, false, AccountStatus.DEFAULT, also);
     }
 
     @Override
@@ -121,11 +126,17 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
                     "the server has no memory left for guests; try again when some of them have expired"));
         }
         return expiry.isAfter(clock.instant())
-                ? add(jid, password, false, AccountStatus.guest(expiry))
+                ? add(
+                        jid,
+                        password,
+                        false,
+                        AccountStatus.guest(expiry),
+                        Change.of().build())
                 : failed("the expiry of a guest is in the past: " + expiry);
     }
 
-    private CompletionStage<Account> add(String jid, String password, boolean admin, AccountStatus accountStatus) {
+    private CompletionStage<Account> add(
+            String jid, String password, boolean admin, AccountStatus accountStatus, Change also) {
         String key;
         String prepared;
         try {
@@ -141,6 +152,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
                 .thenCompose(keys -> prepareAddition(key)
                         .thenCompose(leftovers ->
                                 tables.commit(addition(key, new AccountRow(admin, keys), accountStatus, leftovers)
+                                        .add(also)
                                         .build())))
                 .thenCompose(outcome -> outcome.applied()
                         ? awaitAppliedEverywhere(new Account(key, admin, accountStatus))
@@ -179,6 +191,11 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     @Override
     public CompletionStage<Void> passwd(String jid, String password) {
         return passwd(jid, password, key -> revocations.revokeAll(Change.of(), key));
+    }
+
+    @Override
+    public CompletionStage<Void> passwd(String jid, String password, Change also) {
+        return passwd(jid, password, key -> revocations.revokeAll(Change.of().add(also), key));
     }
 
     @Override

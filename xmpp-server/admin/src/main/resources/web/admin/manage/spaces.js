@@ -20,6 +20,7 @@ import {rowAction} from './ui/table.js';
  * @property {string | null} callId
  * @property {boolean} hasPasscode
  * @property {string | null} owner
+ * @property {string} [ownerGroup]
  * @property {boolean} guests
  * @property {boolean} waitingRoom
  * @property {string} [passcode] absent in the list, like the link
@@ -39,7 +40,7 @@ export function show(view) {
       {name: t('space.call-id'), cell: (space) => space.callId && identifier(space.callId)},
       {name: t('space.passcode'), cell: (space) => yesOrNo(space.hasPasscode)},
       {name: t('guests'), cell: (space) => yesOrNo(space.guests)},
-      {name: t('space.owner'), cell: (space) => space.owner && identifier(space.owner)}]},
+      {name: t('space.owner'), cell: ({owner, ownerGroup}) => el('div', {}, owner && identifier(owner), ownerGroup && el('div', {}, el('bdi', {}, ownerGroup)))}]},
     empty: () => emptyState(t('spaces.none'), el('span', {}, t('spaces.none.why')))});
   const bridges = loader({signal, pollMillis: 5000, load: async () => (await query('bridge status')).bridges.length > 0,
     render: (connected) => [!connected && el('div', {class: 'notice care'},
@@ -77,6 +78,7 @@ function spaceForm(space) {
   const callId = textField(t('space.call-id'), {inputmode: 'numeric', value: space?.callId}, space ? '' : t('space.call-id.hint'));
   const passcode = textField(t('space.passcode'), {inputmode: 'numeric'}, t(space?.hasPasscode ? 'space.passcode.keep' : 'space.passcode.hint'));
   const owner = textField(t('space.owner'), {value: space?.owner}, t('space.owner.hint'));
+  const ownerGroup = textField(t('space.group'), {dir: 'auto', value: space?.ownerGroup}, t('space.group.hint'));
   const guests = checkbox(t('space.guests'), space?.guests ?? true);
   const hadWaitingRoom = space?.waitingRoom ?? false;
   const waitingRoom = checkbox(t('space.waiting-room'), hadWaitingRoom);
@@ -85,9 +87,9 @@ function spaceForm(space) {
    * @param {{input: HTMLInputElement}} field
    */
   const changed = ({input}) => (input.value.trim() === input.defaultValue ? undefined : input.value.trim() || 'none');
-  return {parts: [name, callId, passcode, owner, guests, waitingRoom].map((field) => field.element),
+  return {parts: [name, callId, passcode, owner, ownerGroup, guests, waitingRoom].map((field) => field.element),
     values: () => ({name: space ? changed(name) : name.input.value.trim(), 'call-id': changed(callId), passcode: changed(passcode), owner: changed(owner),
-      guests: guests.input.checked ? 'on' : 'off',
+      'owner-group': changed(ownerGroup), guests: guests.input.checked ? 'on' : 'off',
       'waiting-room': waitingRoom.input.checked === hadWaitingRoom ? undefined : hadWaitingRoom ? 'off' : 'on'})};
 }
 

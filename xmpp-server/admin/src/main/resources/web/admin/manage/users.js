@@ -3,6 +3,7 @@ import {el} from '../../shared/dom.js';
 import {emptyState, statusBadge} from '../../shared/components.js';
 import {formatNumber, formatTime, t} from '../../shared/i18n.js';
 import {execute, query} from '../api.js';
+import {createResetLink} from './links.js';
 import {confirmAndRun, formDialog, runNow} from './ui/dialogs.js';
 import {checkbox, passwordField, textField} from './ui/fields.js';
 import {button, card, forAdmins, identifier, showPage} from './ui/layout.js';
@@ -36,6 +37,7 @@ export function show(view) {
     const action = (id, label, run) => rowAction(id, label, jid, () => run(jid).then(list.refresh));
     return forAdmins(
       action('password', t('user.reset'), resetPassword),
+      action('link', t('link.reset'), createResetLink),
       action('role', t('user.role'), () => changeRole(jid, admin)),
       disabled ? action('access', t('enable'), enable) : action('access', t('disable'), disable),
       action('delete', t('delete'), remove));
@@ -47,7 +49,8 @@ export function show(view) {
   }
 
   showPage(view, {title: t('nav.users'), lead: t('users.lead'),
-    actions: forAdmins(el('a', {class: 'button', href: '#/users/import'}, t('import')), button(t('user.add'), add, 'main'))},
+    actions: [el('a', {class: 'button', href: '#/users/groups'}, t('groups')), el('a', {class: 'button', href: '#/users/links'}, t('links')),
+      ...forAdmins(el('a', {class: 'button', href: '#/users/import'}, t('import')), button(t('user.add'), add, 'main'))]},
   card('', list.element));
 }
 

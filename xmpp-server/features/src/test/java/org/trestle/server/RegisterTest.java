@@ -24,6 +24,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.UnauthenticatedClient;
 
 /** Tests in-band registration (XEP-0077). */
 final class RegisterTest {
@@ -145,8 +146,10 @@ final class RegisterTest {
                 "r",
                 null,
                 Payload.of(Element.parse(query("<username>" + name + "</username><password>pw</password>"))));
-        CompletionStage<Stanza> answer =
-                cluster.node(0).core.clientHost().answerPreAuth(SERVER, request, InetAddress.getByName(address));
+        CompletionStage<Stanza> answer = cluster.node(0)
+                .core
+                .clientHost()
+                .answerPreAuth(SERVER, request, new UnauthenticatedClient(InetAddress.getByName(address)));
         assertNotNull(answer);
         return await(answer);
     }

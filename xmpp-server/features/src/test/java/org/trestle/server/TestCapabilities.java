@@ -11,6 +11,7 @@ import org.trestle.feature.edge.admin.EdgeCapability;
 import org.trestle.feature.federation.admin.FederationCapability;
 import org.trestle.feature.gateway.GatewayCapability;
 import org.trestle.feature.groups.GroupsCapability;
+import org.trestle.feature.invitation.InvitationCapability;
 import org.trestle.feature.jitsi.admin.JitsiCapability;
 import org.trestle.feature.ldap.LdapCapability;
 import org.trestle.feature.push.PushCapability;
@@ -28,6 +29,7 @@ public final class TestCapabilities {
             DevicesCapability.declaration(PushCapability::devices),
             GroupsCapability.DECLARATION,
             RegistrationCapability.DECLARATION,
+            InvitationCapability.DECLARATION,
             ContactCapability.DECLARATION,
             PushCapability.DECLARATION,
             LdapCapability.DECLARATION,

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.TableCatalog;
@@ -114,12 +115,23 @@ public final class Capability {
 
         /** Adds an XMPP feature that extends an earlier one, such as the rooms. */
         public <F extends Feature> Builder featureAfter(Class<F> extended, Function<F, Feature> factory) {
-            features.add(earlier -> factory.apply(earlier.stream()
-                    .filter(extended::isInstance)
-                    .map(extended::cast)
-                    .findFirst()
-                    .orElseThrow(() -> new IllegalStateException(extended.getSimpleName() + " must be listed first"))));
+            features.add(earlier -> factory.apply(find(earlier, extended)));
             return this;
+        }
+
+        /** Adds an XMPP feature that extends two earlier ones. */
+        public <F extends Feature, G extends Feature> Builder featureAfter(
+                Class<F> first, Class<G> second, BiFunction<F, G, Feature> factory) {
+            features.add(earlier -> factory.apply(find(earlier, first), find(earlier, second)));
+            return this;
+        }
+
+        private static <F extends Feature> F find(List<Feature> earlier, Class<F> type) {
+            return earlier.stream()
+                    .filter(type::isInstance)
+                    .map(type::cast)
+                    .findFirst()
+                    .orElseThrow(() -> new IllegalStateException(type.getSimpleName() + " must be listed first"));
         }
 
         /**

@@ -176,6 +176,11 @@ public final class NodeHooks {
             public @Nullable Bytestreams bytestreams() {
                 return first(fileTransfer, FileTransferEndpoints::bytestreams);
             }
+
+            @Override
+            public @Nullable String linkOrigin(String domain) {
+                return first(fileTransfer, endpoints -> endpoints.linkOrigin(domain));
+            }
         };
     }
 

@@ -4,7 +4,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.attempts.IpRateLimitKey;
 import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.HandlerPolicy;
 import org.trestle.cluster.budget.Principal;
@@ -53,10 +52,9 @@ final class AccessGuard {
 
     /** Returns a handler that first charges each request to the client's network. */
     PreAuthIqHandler charging(RequestCost cost, PreAuthIqHandler handler) {
-        return (domain, request, peer) ->
-                costs.tryCharge(Principal.unauthenticated(IpRateLimitKey.of(peer, null)), cost)
-                        ? handler.handle(domain, request, peer)
-                        : CompletableFuture.completedFuture(Objects.requireNonNull(TOO_MANY_REQUESTS.error(request)));
+        return (domain, request, client) -> costs.tryCharge(Principal.unauthenticated(client.network()), cost)
+                ? handler.handle(domain, request, client)
+                : CompletableFuture.completedFuture(Objects.requireNonNull(TOO_MANY_REQUESTS.error(request)));
     }
 
     private @Nullable StanzaError accessRefusal(AccessRule rule, Stanza stanza) {

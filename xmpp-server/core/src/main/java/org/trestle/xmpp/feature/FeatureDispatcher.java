@@ -1,6 +1,5 @@
 package org.trestle.xmpp.feature;
 
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -36,6 +35,7 @@ import org.trestle.xmpp.session.InlineBindHandler;
 import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.session.SessionPushWakeupHook;
 import org.trestle.xmpp.session.StreamNegotiationHooks;
+import org.trestle.xmpp.stream.UnauthenticatedClient;
 
 /**
  * Dispatches each request to the feature that registered for it, and answers all others with
@@ -238,8 +238,8 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     }
 
     @Override
-    public @Nullable CompletionStage<Stanza> preAuthIq(String domain, Iq request, InetAddress peer) {
-        return offers.preAuthIq(domain, request, peer);
+    public @Nullable CompletionStage<Stanza> preAuthIq(String domain, Iq request, UnauthenticatedClient client) {
+        return offers.preAuthIq(domain, request, client);
     }
 
     @Override

@@ -58,6 +58,11 @@ public interface FileTransferEndpoints {
         return null;
     }
 
+    /** Returns the HTTPS origin for links that the users of a domain pass on, or null if HTTPS is off. */
+    default @Nullable String linkOrigin(String domain) {
+        return null;
+    }
+
     /** An implementation that offers neither HTTP upload nor the SOCKS5 proxy. */
     FileTransferEndpoints NONE = new FileTransferEndpoints() {};
 

@@ -1,9 +1,9 @@
 package org.trestle.xmpp.feature;
 
-import java.net.InetAddress;
 import java.util.concurrent.CompletionStage;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.stream.UnauthenticatedClient;
 
 /**
  * Answers IQ requests from a client that has not authenticated. It runs on the stream's event loop, must not block, and
@@ -16,7 +16,7 @@ public interface PreAuthIqHandler {
      * Returns the response.
      *
      * @param domain the local domain that the client has requested
-     * @param peer the client's address, for rate limits
+     * @param client the same object for all requests of one stream
      */
-    CompletionStage<Stanza> handle(String domain, Iq request, InetAddress peer);
+    CompletionStage<Stanza> handle(String domain, Iq request, UnauthenticatedClient client);
 }

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.feature;
 
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -20,6 +19,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.FeatureContext.Stage;
 import org.trestle.xmpp.session.InlineBindHandler;
 import org.trestle.xmpp.session.StreamNegotiationHooks;
+import org.trestle.xmpp.stream.UnauthenticatedClient;
 
 /**
  * Collects what features contribute to streams: stream features, pre-authentication requests, stanzas sent at login,
@@ -100,9 +100,9 @@ final class StreamHookRegistry implements StreamNegotiationHooks {
     }
 
     @Override
-    public @Nullable CompletionStage<Stanza> preAuthIq(String domain, Iq request, InetAddress peer) {
+    public @Nullable CompletionStage<Stanza> preAuthIq(String domain, Iq request, UnauthenticatedClient client) {
         Payload content = request.content();
         PreAuthIqHandler handler = preAuthHandlers.get("{" + content.firstNamespace() + "}" + content.firstName());
-        return handler == null ? null : handler.handle(domain, request, peer);
+        return handler == null ? null : handler.handle(domain, request, client);
     }
 }

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.session;
 
-import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +8,7 @@ import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.stream.UnauthenticatedClient;
 
 /**
  * The hooks through which the server's features take part in the negotiation of a client stream, before its session
@@ -45,8 +45,8 @@ public interface StreamNegotiationHooks {
      * Answers an IQ request from an unauthenticated client. Returns null if the client must authenticate first.
      *
      * @param domain the domain in the client's stream header
-     * @param peer the address of the client
+     * @param client the same object for all requests of one stream
      */
     @Nullable
-    CompletionStage<Stanza> preAuthIq(String domain, Iq request, InetAddress peer);
+    CompletionStage<Stanza> preAuthIq(String domain, Iq request, UnauthenticatedClient client);
 }

@@ -1,6 +1,5 @@
 package org.trestle.feature.register;
 
-import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -9,7 +8,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.LoginCredential;
-import org.trestle.auth.attempts.IpRateLimitKey;
 import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.budget.AccessRule;
@@ -33,11 +31,12 @@ import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
+import org.trestle.xmpp.stream.UnauthenticatedClient;
 
 /**
  * Implements XEP-0077 with the fields username and password. Users can remove their account and change their password;
  * a new password is effective on all nodes when the response arrives, and logs out the other devices. New accounts can be
- * registered only if the operator has enabled that, and at a limited rate per address.
+ * registered with an invitation, or at a limited rate per address if the operator has enabled that.
  */
 public final class RegisterFeature implements Feature {
     /** Whether anyone may register. Registration is disabled if the row is absent. */
@@ -47,6 +46,13 @@ public final class RegisterFeature implements Feature {
     static final String STREAM_FEATURE = "http://jabber.org/features/iq-register";
 
     private static final Logger LOG = LoggerFactory.getLogger(RegisterFeature.class);
+
+    private volatile @Nullable RegistrationTokens tokens;
+
+    /** Lets the holders of these tokens register. It is called while the features are installed. */
+    public void acceptTokens(RegistrationTokens accepted) {
+        tokens = accepted;
+    }
 
     @Override
     public ImplementedSpecification info() {
@@ -60,15 +66,18 @@ public final class RegisterFeature implements Feature {
         context.disco(NAMESPACE, IqHandlerScope.SERVER);
         context.advertise(
                 Stage.BEFORE_LOGIN,
-                () -> isOpen(services) ? Element.of("register", STREAM_FEATURE).build() : null);
+                () -> isOpen(services) || (tokens != null && tokens.exist())
+                        ? Element.of("register", STREAM_FEATURE).build()
+                        : null);
         context.preAuthIq(
                 "query",
                 NAMESPACE,
                 AccessRule.EVERYONE.costing(RequestCost.KEY_DERIVATION),
-                (domain, request, peer) -> isOpen(services)
-                                && !context.isReserved(domain)
-                                && !services.accounts().hasExternalSource(domain)
-                        ? newAccounts.answer(domain, request, peer)
+                (domain, request, client) -> tokensOf(client) != null
+                                || (isOpen(services)
+                                        && !context.isReserved(domain)
+                                        && !services.accounts().hasExternalSource(domain))
+                        ? newAccounts.answer(domain, request, client)
                         : CompletableFuture.completedFuture(refusal(
                                 request,
                                 StanzaError.of(
@@ -91,6 +100,12 @@ public final class RegisterFeature implements Feature {
                     AccessRule.LOCAL.costing(RequestCost.KEY_DERIVATION),
                     request -> change(services, request));
         }
+    }
+
+    /** Returns the tokens if this client has presented one, and otherwise null. */
+    private @Nullable RegistrationTokens tokensOf(UnauthenticatedClient client) {
+        RegistrationTokens accepted = tokens;
+        return accepted != null && accepted.hasPresented(client) ? accepted : null;
     }
 
     private static boolean isOpen(FeatureServices services) {
@@ -222,7 +237,7 @@ public final class RegisterFeature implements Feature {
     }
 
     /** Registers accounts for unauthenticated clients. */
-    private static final class NewAccounts {
+    private final class NewAccounts {
         private final FeatureServices services;
         private final KeyedRateLimiter rate;
 
@@ -231,7 +246,7 @@ public final class RegisterFeature implements Feature {
             this.rate = new KeyedRateLimiter(LimitedRate.REGISTRATIONS, services.timers()::nanos);
         }
 
-        private CompletionStage<Stanza> answer(String domain, Iq request, InetAddress peer) {
+        private CompletionStage<Stanza> answer(String domain, Iq request, UnauthenticatedClient client) {
             Element query = request.child("query", NAMESPACE);
             if (query == null || request.type() == Iq.Type.GET) {
                 return done(request.result(Element.of("query", NAMESPACE)
@@ -246,6 +261,10 @@ public final class RegisterFeature implements Feature {
                 return done(refusal(
                         request, StanzaError.of(Condition.NOT_ACCEPTABLE, "both username and password are required")));
             }
+            RegistrationTokens presented = tokensOf(client);
+            if (presented != null) {
+                return presented.register(request, client, username, password);
+            }
             String jid;
             try {
                 jid = CredentialNormalizer.bareJid(username + "@" + domain);
@@ -253,7 +272,7 @@ public final class RegisterFeature implements Feature {
                 return done(refusal(
                         request, StanzaError.of(Condition.NOT_ACCEPTABLE, String.valueOf(illegal.getMessage()))));
             }
-            if (services.accounts().exists(jid)) {
+            if (services.accounts().exists(jid) || (tokens != null && tokens.isReserved(jid))) {
                 return done(refusal(request, StanzaError.of(Condition.CONFLICT, "this name is taken")));
             }
             if (!services.cluster().tables().admits(LimitedResource.STATE_ACCOUNTS, Priority.ANONYMOUS)) {
@@ -263,7 +282,7 @@ public final class RegisterFeature implements Feature {
                                 Condition.RESOURCE_CONSTRAINT,
                                 "the server has no memory left for new accounts; ask its operator")));
             }
-            if (!rate.tryAcquire(IpRateLimitKey.of(peer))) {
+            if (!rate.tryAcquire(client.network())) {
                 services.registry()
                         .counter("xmpp.registration.refused", "why", "rate")
                         .increment();

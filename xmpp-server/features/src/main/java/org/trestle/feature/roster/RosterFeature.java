@@ -23,6 +23,13 @@ public final class RosterFeature implements Feature {
     private static final Element PRE_APPROVAL =
             Element.of("sub", "urn:xmpp:features:pre-approval").build();
 
+    private volatile SubscriptionTokens tokens = (token, inviter) -> null;
+
+    /** Approves the subscription requests that carry one of these tokens. It is called while the features are installed. */
+    public void acceptTokens(SubscriptionTokens accepted) {
+        tokens = accepted;
+    }
+
     @Override
     public ImplementedSpecification info() {
         return new ImplementedSpecification("RFC 6121", "XMPP: Instant Messaging and Presence", "2011-03");
@@ -66,7 +73,14 @@ public final class RosterFeature implements Feature {
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> VERSIONING);
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> PRE_APPROVAL);
         RosterNotifier changes = new RosterNotifier(services, context.router(), rosters, meters);
-        SubscriptionRules rules = new SubscriptionRules(services, context.router(), rosters, limits, meters, changes);
+        SubscriptionRules rules = new SubscriptionRules(
+                services,
+                context.router(),
+                rosters,
+                limits,
+                meters,
+                changes,
+                (token, inviter) -> tokens.use(token, inviter));
         context.presence(rules, rules::inbound);
         DeletedRosterHandler ended = new DeletedRosterHandler(services, context.router(), rosters);
         context.untilClosed(services.cluster().tables().watch(RosterStore.TABLE, ended::changed));

@@ -146,7 +146,7 @@ final class RosterStore {
         BinaryOperator<@Nullable Write> order = (first, second) -> draft.otherFirst() ? second : first;
         add(change, order.apply(one, two));
         add(change, order.apply(two, one));
-        Change built = change.build();
+        Change built = change.add(draft.also()).build();
         return new OptimisticUpdate.Plan<>(built.ops().isEmpty() ? null : built, draft);
     }
 

@@ -8,6 +8,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
@@ -15,6 +16,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -42,6 +44,7 @@ final class SubscriptionRules implements PresenceRules {
     private final RosterLimits limits;
     private final RosterMeters meters;
     private final RosterNotifier changes;
+    private final SubscriptionTokens tokens;
 
     SubscriptionRules(
             FeatureServices services,
@@ -49,7 +52,8 @@ final class SubscriptionRules implements PresenceRules {
             RosterStore rosters,
             RosterLimits limits,
             RosterMeters meters,
-            RosterNotifier changes) {
+            RosterNotifier changes,
+            SubscriptionTokens tokens) {
         this.directory = services.cluster().directory();
         this.accounts = services.accounts();
         this.domains = services.domains();
@@ -58,6 +62,7 @@ final class SubscriptionRules implements PresenceRules {
         this.limits = limits;
         this.meters = meters;
         this.changes = changes;
+        this.tokens = tokens;
     }
 
     @Override
@@ -206,13 +211,42 @@ final class SubscriptionRules implements PresenceRules {
         if (!exists(other)) {
             return RosterUpdate.of(own, contactRoster);
         }
-        SubscriptionTransitions.Received received =
-                SubscriptionTransitions.received(contactRoster, account, type, storedContent(stanza));
+        Change token = useToken(stanza, other);
+        SubscriptionTransitions.Received received = SubscriptionTransitions.received(
+                token == null ? contactRoster : invited(contactRoster, account), account, type, storedContent(stanza));
         if (received.answer() != null) {
             own = SubscriptionTransitions.received(own, to, received.answer(), SubscriptionStanzaPayload.NOTHING)
                     .roster();
         }
-        return new RosterUpdate(own, received.roster(), type == Presence.Type.SUBSCRIBED, List.of(), null);
+        if (token == null) {
+            return new RosterUpdate(own, received.roster(), type == Presence.Type.SUBSCRIBED, List.of(), null);
+        }
+        // The inviter subscribes in return (XEP-0379 3.5).
+        SubscriptionTransitions.Received reverse =
+                SubscriptionTransitions.received(own, to, Presence.Type.SUBSCRIBE, SubscriptionStanzaPayload.NOTHING);
+        Roster inviter = reverse.answer() == null
+                ? received.roster()
+                : SubscriptionTransitions.received(
+                                received.roster(), account, reverse.answer(), SubscriptionStanzaPayload.NOTHING)
+                        .roster();
+        return new RosterUpdate(reverse.roster(), inviter, false, List.of(), null, token);
+    }
+
+    /** Returns the writes that use up the token in a subscription request, or null if it has no valid one. */
+    private @Nullable Change useToken(Presence stanza, BareJid recipient) {
+        Element preauth = stanza.type() == Presence.Type.SUBSCRIBE
+                ? stanza.content().child("preauth", SubscriptionTokens.NAMESPACE)
+                : null;
+        String token = preauth == null ? null : preauth.attribute("token");
+        return token == null ? null : tokens.use(token, recipient);
+    }
+
+    /** Returns an inviter's roster in which the invitee is pre-approved, and is asked for a subscription in return. */
+    private static Roster invited(Roster inviter, Jid invitee) {
+        Contact contact = SubscriptionTransitions.outbound(inviter.contact(invitee), Presence.Type.SUBSCRIBED)
+                .contact();
+        return inviter.with(SubscriptionTransitions.outbound(contact, Presence.Type.SUBSCRIBE)
+                .contact());
     }
 
     /**
@@ -252,8 +286,18 @@ final class SubscriptionRules implements PresenceRules {
             AtomicBoolean wasSubscriber = new AtomicBoolean();
             CompletionStage<RosterUpdate> changed = rosters.change(account, null, (roster, none) -> {
                 wasSubscriber.set(roster.contact(contact).state().from());
-                SubscriptionTransitions.Received received =
-                        SubscriptionTransitions.received(roster, contact, presence.type(), storedContent(presence));
+                Change token = useToken(presence, account);
+                SubscriptionTransitions.Received received = SubscriptionTransitions.received(
+                        token == null ? roster : invited(roster, contact),
+                        contact,
+                        presence.type(),
+                        storedContent(presence));
+                if (token != null) {
+                    List<Presence> onward = List.of(
+                            Presence.of(Presence.Type.SUBSCRIBED, account, contact),
+                            Presence.of(Presence.Type.SUBSCRIBE, account, contact));
+                    return new RosterUpdate(received.roster(), none, false, onward, null, token);
+                }
                 Presence.Type answer = received.answer();
                 return new RosterUpdate(
                         received.roster(),

@@ -15,10 +15,10 @@ import org.trestle.runtime.shell.ConsoleException;
 public final class TimeArgument {
     private TimeArgument() {}
 
-    /** Parses a duration such as {@code 90s}, {@code 10m} or {@code 2h}. */
+    /** Parses a duration such as {@code 90s}, {@code 10m}, {@code 2h} or {@code 7d}. */
     public static Duration parseDuration(String text, Duration max) throws ConsoleException {
         try {
-            Duration time = Duration.parse("PT" + text.toUpperCase(Locale.ROOT));
+            Duration time = Duration.parse((text.matches("\\d+[dD]") ? "P" : "PT") + text.toUpperCase(Locale.ROOT));
             if (time.isNegative()) {
                 throw new ConsoleException("\"" + text + "\" is negative; use a duration such as 90s, 10m or 2h");
             }

@@ -1,7 +1,6 @@
 package org.trestle.xmpp.session.binding;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,6 +23,7 @@ import org.trestle.xmpp.session.SessionAdmission;
 import org.trestle.xmpp.session.Sessions;
 import org.trestle.xmpp.session.StreamNegotiationHooks;
 import org.trestle.xmpp.stream.LoginListener;
+import org.trestle.xmpp.stream.UnauthenticatedClient;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.c2s.BindResult;
 import org.trestle.xmpp.stream.c2s.ClientStreamBackend;
@@ -119,8 +119,8 @@ public final class SessionBindingBackend implements ClientStreamBackend {
     }
 
     @Override
-    public @Nullable CompletionStage<Stanza> answerPreAuth(String domain, Iq request, InetAddress peer) {
-        return accepting() ? features.preAuthIq(domain, request, peer) : null;
+    public @Nullable CompletionStage<Stanza> answerPreAuth(String domain, Iq request, UnauthenticatedClient client) {
+        return accepting() ? features.preAuthIq(domain, request, client) : null;
     }
 
     @Override

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.stream.c2s;
 
-import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +10,7 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.stream.LoginListener;
+import org.trestle.xmpp.stream.UnauthenticatedClient;
 import org.trestle.xmpp.stream.XmppStream;
 
 /** The server functions that client streams depend on. Thread-safe. */
@@ -54,7 +54,7 @@ public interface ClientStreamBackend {
      * Answers a request from an unauthenticated client, or returns null if the client must authenticate first. The
      * stage completes on any thread, and a failure is answered with {@code internal-server-error}.
      */
-    default @Nullable CompletionStage<Stanza> answerPreAuth(String domain, Iq request, InetAddress peer) {
+    default @Nullable CompletionStage<Stanza> answerPreAuth(String domain, Iq request, UnauthenticatedClient client) {
         return null;
     }
 

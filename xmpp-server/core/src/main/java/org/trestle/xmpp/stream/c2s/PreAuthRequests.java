@@ -8,6 +8,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
 import org.trestle.xmpp.stream.StreamLifecycleHandler;
+import org.trestle.xmpp.stream.UnauthenticatedClient;
 
 /**
  * Handles the IQ requests that a client may send before authentication, one at a time. Confined to the stream's event
@@ -16,6 +17,7 @@ import org.trestle.xmpp.stream.StreamLifecycleHandler;
 final class PreAuthRequests {
     private final StreamLifecycleHandler stream;
     private final ClientStreamBackend host;
+    private @Nullable UnauthenticatedClient client;
     private boolean busy;
 
     PreAuthRequests(StreamLifecycleHandler stream, ClientStreamBackend host) {
@@ -32,9 +34,12 @@ final class PreAuthRequests {
         if (stanza == null) {
             return;
         }
+        if (client == null) {
+            client = new UnauthenticatedClient(stream.peer().getAddress());
+        }
         CompletionStage<Stanza> answer = busy || !(stanza instanceof Iq request) || !request.isRequest()
                 ? null
-                : host.answerPreAuth(domain, request, stream.peer().getAddress());
+                : host.answerPreAuth(domain, request, client);
         if (answer == null) {
             stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "authenticate first"));
             return;

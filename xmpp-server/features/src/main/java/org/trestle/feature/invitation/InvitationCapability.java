@@ -1,0 +1,59 @@
+package org.trestle.feature.invitation;
+
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
+import java.time.Duration;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.NodeHooks;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.task.ClusterTask;
+import org.trestle.feature.register.RegisterFeature;
+import org.trestle.feature.roster.RosterFeature;
+import org.trestle.xmpp.feature.FileTransferEndpoints;
+
+/** Registers invitation and reset links with the node. */
+public final class InvitationCapability {
+    /** Backups omit the links, because a restore would otherwise revive those that were used or revoked since. */
+    public static final Capability DECLARATION = Capability.builder()
+            .featureAfter(RosterFeature.class, RegisterFeature.class, InvitationFeature::new)
+            .commands(InvitationCommands::definitions)
+            .table(InvitationStore.TABLE, LIVE_STATE)
+            .table(InvitationStore.ACCOUNTS, LIVE_STATE)
+            .build();
+
+    private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(10);
+
+    private InvitationCapability() {}
+
+    /** @param operatorUrl supplies the address that an operator has set for people outside, or null */
+    public static void install(NodeContext node, Supplier<@Nullable String> operatorUrl) {
+        Cluster cluster = node.cluster();
+        InvitationStore store = new InvitationStore(cluster, node.accounts(), node.timers()::now);
+        Function<String, @Nullable String> origin = domain -> {
+            String url = operatorUrl.get();
+            return url == null ? node.origin().certified(domain) : url;
+        };
+        NodeHooks hooks = node.hooks();
+        hooks.addCommands(InvitationCommands.definitions(), new InvitationCommands(node, store, origin));
+        hooks.addRoute(new InvitationRoute(new InvitationRedeemer(cluster, node.accounts(), store, node.timers())));
+        hooks.addFileTransfer(new FileTransferEndpoints() {
+            @Override
+            public @Nullable String linkOrigin(String domain) {
+                return origin.apply(domain);
+            }
+        });
+        ClusterTask cleanup = new ClusterTask(
+                cluster,
+                node.timers(),
+                new BackgroundTaskHealth("invitation-cleanup", node.metrics()),
+                () -> !store.isEmpty(),
+                store::deleteEnded);
+        cleanup.repeatEvery(CLEANUP_INTERVAL);
+        hooks.closeWithNode("cleanup of invitations", cleanup);
+    }
+}
