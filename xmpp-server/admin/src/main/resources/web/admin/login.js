@@ -2,6 +2,7 @@
 import {el, fill, svg} from '../shared/dom.js';
 import {brand, commandLine, english, toast} from '../shared/components.js';
 import {t} from '../shared/i18n.js';
+import {loadSsoSession, ssoUrl} from '../shared/sso.js';
 import {logIn, ApiError} from './api.js';
 
 /** The message key for each HTTP status. */
@@ -21,6 +22,11 @@ export function showLogin(page, {ended, then}) {
     'aria-describedby': 'wrong'});
   const errorMessage = el('p', {class: 'wrong', id: 'wrong', role: 'alert'});
   const submitButton = el('button', {class: 'button main'}, t('login'));
+
+  // The form never waits for this, so that a local administrator can always log in.
+  loadSsoSession().then(({enabled, user}) => enabled && submitButton.after(
+    el('a', {class: 'button', href: ssoUrl(`/${location.hash}`)}, t('login.sso')),
+    user ? el('p', {class: 'small', role: 'status'}, t('login.sso.no-role', {user}), ' ', el('a', {href: '/devices'}, t('login.sso.devices'))) : ''));
 
   /** @param {SubmitEvent} event */
   async function submit(event) {

@@ -2,6 +2,7 @@
 import {pageHeader} from './branding.js';
 import {deviceSelectors, deviceButton, Picture, problemOf} from './controls.js';
 import {meterMicrophone} from './level-meter.js';
+import {prefer} from './storage.js';
 import {el, fill, fillIfChanged} from '../shared/dom.js';
 import {t} from '../shared/i18n.js';
 
@@ -45,7 +46,24 @@ export function showJoinForm(page, own, policy, typed, meeting, go) {
 
   const byLink = Boolean(typed.secret && typed.id);
   const idField = field(id, t('join.id'), t('join.id.hint')), passcodeField = field(passcode, t('join.passcode'), t('join.passcode.hint'));
-  const account = el('div', {class: 'account'}, field(user, t('join.user'), t('join.user.hint')), field(password, t('join.password'), ''));
+  const byPassword = [field(user, t('join.user'), t('join.user.hint')), field(password, t('join.password'), '')];
+  const singleSignOn = el('div', {class: 'sso', hidden: true}), account = el('div', {class: 'account'}, singleSignOn, ...byPassword);
+  /** The person's session at the OpenID provider; null until a sign-in is wanted. @type {import('../shared/sso.js').SsoSession | null} */
+  let session = null;
+  const loadSession = async () => {
+    const {loadSsoSession, ssoSignOut, ssoUrl} = await import('../shared/sso.js');
+    const leave = () => {
+      prefer({name: name.value.trim()});
+      const call = id.value.trim();
+      location.assign(ssoUrl(`/join${call && `/${encodeURIComponent(call)}`}?${new URLSearchParams({user: '', ...(byLink ? {secret: typed.secret} : {})})}`));
+    };
+    session = await loadSsoSession();
+    singleSignOn.hidden = !session.enabled;
+    fill(singleSignOn, session.user && el('p', {}, t('join.sso.user', {user: session.user})), session.user
+      ? el('button', {class: 'button little', type: 'button', onclick: () => ssoSignOut().then(loadSession)}, t('join.sso.sign-out'))
+      : el('button', {class: 'button', type: 'button', onclick: leave}, t('join.sso')));
+    showFields();
+  };
   const nameField = field(name, t('join.name'), t('join.name.hint')), submit = el('button', {class: 'button main'});
   const needsLink = el('p', {class: 'lead'}, t('join.needs-link'));
   let signIn = typed.signIn;
@@ -60,7 +78,12 @@ export function showJoinForm(page, own, policy, typed, meeting, go) {
     idField.hidden = passcodeField.hidden = byLink || closed;
     nameField.hidden = submit.hidden = closed;
     account.hidden = !signIn;
-    user.required = password.required = signIn;
+    for (const each of byPassword) each.hidden = Boolean(session?.user);
+    user.required = password.required = signIn && !session?.user;
+    if (signIn && !session) {
+      session = {enabled: false};
+      loadSession().catch(() => null); // The password still works if the script cannot be loaded.
+    }
     fill(submit, t(signIn ? 'join.submit.signed-in' : 'join.submit'));
     fill(switchMode, t(signIn ? 'join.as-guest' : 'join.sign-in'));
   };
@@ -74,7 +97,7 @@ export function showJoinForm(page, own, policy, typed, meeting, go) {
         event.preventDefault();
         end.abort();
         go({id: id.value.trim(), secret: byLink ? typed.secret : '', name: name.value.trim(), passcode: passcode.value.trim(), signIn,
-          user: user.value.trim(), password: password.value});
+          user: session?.user ?? user.value.trim(), password: session?.password ?? password.value});
       }},
       needsLink, idField, nameField, passcodeField, account, submit, policy.signIn && switchMode, el('p', {class: 'small soft'}, t('join.quiet'))),
       deviceSelectors(own, signal)));

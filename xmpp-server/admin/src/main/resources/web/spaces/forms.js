@@ -1,4 +1,4 @@
-// The fields and dialogs of the page for spaces.
+// The fields and dialogs of the page for spaces. The page for device passwords uses the modal dialog too.
 import {el} from '../shared/dom.js';
 import {field, form} from '../shared/form.js';
 import {t} from '../shared/i18n.js';
@@ -16,8 +16,9 @@ const TEXT = '[^\\p{Cc}\\p{Cs}\\uFFFE\\uFFFF]*';
  * @param {HTMLElement[]} content
  * @param {HTMLElement} submit
  * @param {() => Promise<void>} action
+ * @param {(failure: unknown) => string} [explain] returns the text for a failure of the action
  */
-function showDialog(title, content, submit, action) {
+export function showDialog(title, content, submit, action, explain = (failure) => t(problemOf(failure))) {
   const opener = document.activeElement?.id ?? '';
   const dialog = el('dialog', {class: 'dialog', 'aria-labelledby': 'dialog-title', onclose: () => {
     dialog.remove();
@@ -27,7 +28,7 @@ function showDialog(title, content, submit, action) {
   }});
   const cancel = el('button', {class: 'button', type: 'button', autofocus: submit.classList.contains('danger'), onclick: () => dialog.close()}, t('cancel'));
   dialog.append(form([el('h2', {id: 'dialog-title'}, title), ...content], [submit, cancel],
-    () => action().then(() => { dialog.close(); return undefined; }, (failure) => t(problemOf(failure)))));
+    () => action().then(() => { dialog.close(); return undefined; }, explain)));
   document.body.append(dialog);
   dialog.showModal();
 }

@@ -5,6 +5,7 @@ import {brand, copyableText, emptyState, statusBadge, toast} from '../shared/com
 import {byId, el, fill, fillIfChanged} from '../shared/dom.js';
 import {field, form} from '../shared/form.js';
 import {loadTexts, t} from '../shared/i18n.js';
+import {loadSsoSession, ssoSignOut, ssoUrl} from '../shared/sso.js';
 import {deleteSpace, editSpace, replaceLink} from './forms.js';
 import {changeSpace, listSpaces, problemOf} from './requests.js';
 
@@ -29,6 +30,7 @@ function showSignIn(notice) {
   const password = el('input', {id: 'password', required: true, type: 'password', autocomplete: 'current-password'});
   fill(page, header(el('a', {href: '/join'}, t('join-call'))), el('main', {class: 'narrow'},
     el('h1', {}, t('title')), el('p', {role: notice ? 'alert' : null}, notice ?? t('sign-in.why')),
+    sso.enabled && el('a', {class: 'button', href: ssoUrl('/spaces')}, t('sso')),
     form([field(user, t('user')), field(password, t('password'))], [el('button', {class: 'button main'}, t('sign-in'))],
       () => signIn(user.value.trim(), password.value))));
   user.focus();
@@ -94,7 +96,10 @@ function showSpaces(client, first) {
   client.addEventListener('ended', () => signOut(t('signed-out')));
   client.addEventListener('iq', (event) => client.answer(/** @type {CustomEvent<Element>} */ (event).detail, 'service-unavailable'));
 
-  fill(page, header(el('bdi', {class: 'soft'}, client.user), el('button', {id: 'sign-out', class: 'button little', type: 'button', onclick: () => signOut()}, t('sign-out'))),
+  fill(page, header(el('bdi', {class: 'soft'}, client.user), el('button', {id: 'sign-out', class: 'button little', type: 'button', onclick: async () => {
+    signOut();
+    if (sso.user && !await ssoSignOut()) showSignIn(t('problem.connection'));
+  }}, t('sign-out'))),
     el('main', {}, el('div', {class: 'title'}, el('div', {}, title, usage), add), stale, list));
   show(first);
   title.focus();
@@ -141,6 +146,11 @@ async function loadPolicy() {
 
 addEventListener('pageshow', (event) => event.persisted && location.reload());
 
-const [policy] = await Promise.all([loadPolicy(), loadTexts('/spaces')]);
+const [policy, sso] = await Promise.all([loadPolicy(), loadSsoSession(), loadTexts('/spaces')]);
 document.title = `${t('title')} · Trestle`;
-showSignIn();
+if (sso.user && sso.password) {
+  const problem = await signIn(sso.user, sso.password);
+  if (problem) showSignIn(problem);
+} else {
+  showSignIn();
+}

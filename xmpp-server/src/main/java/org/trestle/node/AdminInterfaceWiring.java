@@ -94,14 +94,16 @@ final class AdminInterfaceWiring {
     }
 
     private WebService.Dependencies webDependencies(List<ConsoleCommand<?>> commands) {
-        AdminAuthenticator administrators = new AdminAuthenticator(new AdminAuthenticator.Dependencies(
-                cluster.tables(),
-                cluster::serving,
-                access.mechanisms.get(),
-                new AdminAccounts(access.accounts, access.operators, access.passwords),
-                node::primaryDomain,
-                services.journal,
-                runtime.timers::now));
+        AdminAuthenticator administrators = new AdminAuthenticator(
+                new AdminAuthenticator.Dependencies(
+                        cluster.tables(),
+                        cluster::serving,
+                        access.mechanisms.get(),
+                        new AdminAccounts(access.accounts, access.operators, access.passwords),
+                        node::primaryDomain,
+                        services.journal,
+                        runtime.timers::now),
+                node.hooks().singleSignOn());
         DrainingNodes draining = new DrainingNodes(cluster.tables());
         return new WebService.Dependencies(
                 config,

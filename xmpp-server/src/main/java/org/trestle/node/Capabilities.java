@@ -24,6 +24,7 @@ import org.trestle.feature.ldap.LdapCapability;
 import org.trestle.feature.mam.ArchiveEnableDisableCommands;
 import org.trestle.feature.muc.admin.MucServiceCommands;
 import org.trestle.feature.muc.admin.RoomAdminCommands;
+import org.trestle.feature.oidc.OidcCapability;
 import org.trestle.feature.pubsub.admin.PubSubCommands;
 import org.trestle.feature.push.PushCapability;
 import org.trestle.feature.register.RegistrationCapability;
@@ -140,7 +141,15 @@ public final class Capabilities {
             capability(
                     LdapCapability.DECLARATION,
                     (node, core) -> LdapCapability.install(node, core.sharedRosters, core.access.cleaner)),
-
+            capability(
+                    OidcCapability.DECLARATION,
+                    (node, core) -> OidcCapability.install(
+                            node,
+                            new OidcCapability.Dependencies(
+                                    core.access.accounts,
+                                    core.access.operators,
+                                    core.access.clusterKey,
+                                    core.services.journal))),
             // Meetings.
             capability(JitsiCapability.DECLARATION, (node, core) -> JitsiCapability.install(node, core.services.turn)),
             capability(CallsCapability.DECLARATION, (node, core) -> CallsCapability.install(node, core.forCalls())),

@@ -37,6 +37,7 @@ import org.trestle.auth.scram.Credentials;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.ldap.TestLdapServer;
+import org.trestle.feature.oidc.TestProvider;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.shell.AtomicFileOutputStream;
@@ -55,12 +56,14 @@ final class DialoguesTest {
     private static final Path DIALOGUES = Path.of("src/test/dialogues/console");
 
     private static final List<TestLdapServer> LDAP_SERVERS = new CopyOnWriteArrayList<>();
+    private static final List<TestProvider> PROVIDERS = new CopyOnWriteArrayList<>();
 
     @TempDir
     Path data;
 
     @AfterAll
-    static void stopLdapServers() {
+    static void stopServers() {
+        PROVIDERS.forEach(TestProvider::close);
         LDAP_SERVERS.forEach(TestLdapServer::close);
     }
 
@@ -134,6 +137,7 @@ final class DialoguesTest {
                         .toString()
                         .replace(own.toString(), "/DATA")
                         .replaceAll("ldap://127.0.0.1:\\d+", "ldap://127.0.0.1:389")
+                        .replaceAll("http://127.0.0.1:\\d+(?=[\\s\"])", "http://127.0.0.1:PORT")
                         .replaceAll("ticket-[\\w-]{40,}", "ticket-…"));
                 assertEquals("$!=".indexOf(line.charAt(0)), exit, line + "\n" + terminal.shown);
             }
@@ -203,6 +207,11 @@ final class DialoguesTest {
             case "a call from outside" -> node.outside.call("198.51.100.7");
             case "all three nodes answer" -> node.connectThirdNodeToDns();
             case "alice has uploaded two files" -> FakeFileTransfer.addFiles(node.cluster());
+            case "an OpenID provider" -> {
+                TestProvider provider = new TestProvider();
+                PROVIDERS.add(provider);
+                provider.configure(node.cluster().tables(), "example.com");
+            }
             case "two rooms" -> node.rooms();
             case "three allocations" -> node.turn.allocations = 3;
             case "nearly full" -> node.status = TestClusterStatuses.full();

@@ -110,6 +110,9 @@ final class EdgeClientsTest {
                 "/invite/main.js",
                 "/spaces",
                 "/spaces/main.js",
+                "/devices",
+                "/devices/main.js",
+                "/api/sso/session",
                 "/shared/base.css",
                 "/.well-known/host-meta",
                 "/xmpp-websocket"

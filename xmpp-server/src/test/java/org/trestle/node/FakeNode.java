@@ -41,6 +41,7 @@ import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.accounts.SshAccessStore;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
+import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Cluster;
@@ -68,6 +69,7 @@ import org.trestle.feature.ldap.LdapService;
 import org.trestle.feature.muc.admin.RoomAdminCommands;
 import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.store.RoomRows;
+import org.trestle.feature.oidc.OidcCapability;
 import org.trestle.feature.pubsub.admin.PubSubCommands;
 import org.trestle.feature.turn.RelayRefusalCollector;
 import org.trestle.feature.turn.ReplicatedTurnCredentialStore;
@@ -144,6 +146,7 @@ import org.trestle.server.DrainProgress;
 import org.trestle.server.RedirectTargets;
 import org.trestle.store.postgres.FakePostgresControl;
 import org.trestle.turn.journal.RelayEventLogger;
+import org.trestle.xmpp.stream.LoginListener;
 
 /**
  * An in-process node with real tables, accounts and call bridges. Membership is faked and only reports what was
@@ -406,6 +409,14 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 SupportCommands answering = new SupportCommands(new CommandDispatcher(hooks.commands()), support);
                 answering.start();
                 hooks.add(answering);
+            } else if (entry.declaration() == OidcCapability.DECLARATION) {
+                OidcCapability.install(
+                        node,
+                        new OidcCapability.Dependencies(
+                                (ReplicatedAccountStore) accounts,
+                                operators,
+                                new ClusterKey(tables, new SecureRandom()),
+                                LoginListener.NONE));
             } else if (!faked) {
                 assertDoesNotThrow(() -> entry.installer().install(node, null), "add a fake for " + declared);
             }

@@ -39,6 +39,11 @@ public enum LimitedRate {
             RateLimit.oneEvery(Duration.ofSeconds(30), 20),
             "Invalid invitation and reset links per network, on the landing page and again on client streams",
             "Status 429, or `resource-constraint`."),
+    SINGLE_SIGN_ON_REQUESTS(
+            RateLimit.oneEvery(Duration.ofSeconds(1), 200),
+            "Redirects to the OpenID provider and returns from it, per network",
+            "The page asks the person to try again later."),
+    DEVICE_PASSWORDS(RateLimit.oneEvery(Duration.ofMinutes(1), 30), "New device passwords per account", "Status 429."),
 
     // Calls and the join page.
     CALL_QUALITY_REPORTS(

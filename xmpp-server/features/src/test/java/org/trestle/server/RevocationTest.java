@@ -12,6 +12,7 @@ import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -23,6 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.DevicePasswordStore;
+import org.trestle.auth.accounts.IdentityLink;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.attempts.LoginRateLimiter;
@@ -121,6 +124,48 @@ final class RevocationTest extends RealServers {
         enablePush(again, "phone");
         cluster.settleAll();
         assertEquals(Set.of(PHONE), pushDevices(), "a new login is valid");
+    }
+
+    @Test
+    void revokingADevicePasswordEndsOnlyWhatWasDerivedFromIt() throws Exception {
+        ReplicatedAccountStore store = (ReplicatedAccountStore) accounts;
+        DevicePasswordStore passwords = store.devicePasswordStore();
+        done(store.linked().link(ALICE, new IdentityLink("https://id.example", "1"), change -> {}));
+        DevicePasswordStore.Issued lost = done(passwords.issue(ALICE, "Phone", null));
+        DevicePasswordStore.Issued kept = done(passwords.issue(ALICE, "Laptop", null));
+        cluster.settleAll();
+        Wire laptop = authenticate(1, "PLAIN", "\0alice\0" + kept.secret(), "laptop", BIND2);
+        laptop.until(SUCCESS);
+        enablePush(laptop, "laptop");
+        Wire first = authenticate(0, "PLAIN", "\0alice\0" + lost.secret(), "phone", REQUEST_TOKEN + BIND2);
+        String success = first.until(SUCCESS).group();
+        enablePush(first, "phone");
+        Wire moved = token(
+                1,
+                success,
+                "<resume xmlns='urn:xmpp:sm:3' h='0' previd='" + find(success, "<enabled [^>]*id='([^']+)'") + "'/>");
+        moved.until("<resumed ");
+        Wire byToken = bind(token(0, success, ""), "bound");
+        enablePush(byToken, "by-token");
+        // A thief can claim to be any device, so the revocation must not depend on that name.
+        Wire waiting = authenticate(1, "PLAIN", "\0alice\0" + lost.secret(), "laptop", "");
+        waiting.until(SUCCESS);
+        cluster.settleAll();
+        assertEquals(2, pushDevices().size());
+        ping(moved);
+
+        done(passwords.revoke(ALICE, lost.password().id()));
+
+        for (Wire stream : List.of(moved, byToken, waiting)) {
+            stream.until("<stream:error><policy-violation");
+        }
+        token(1, success, "").until("<failure[^>]*><not-authorized");
+        assertEquals(Set.of(FastTokenStore.clientName(ALICE, "laptop")), pushDevices());
+        ping(laptop);
+    }
+
+    private static <T> T done(CompletionStage<T> stage) throws Exception {
+        return stage.toCompletableFuture().get(90, TimeUnit.SECONDS);
     }
 
     @Test

@@ -14,6 +14,7 @@ import org.trestle.feature.groups.GroupsCapability;
 import org.trestle.feature.invitation.InvitationCapability;
 import org.trestle.feature.jitsi.admin.JitsiCapability;
 import org.trestle.feature.ldap.LdapCapability;
+import org.trestle.feature.oidc.OidcCapability;
 import org.trestle.feature.push.PushCapability;
 import org.trestle.feature.register.RegistrationCapability;
 import org.trestle.feature.turn.TurnCapability;
@@ -33,6 +34,7 @@ public final class TestCapabilities {
             ContactCapability.DECLARATION,
             PushCapability.DECLARATION,
             LdapCapability.DECLARATION,
+            OidcCapability.DECLARATION,
             JitsiCapability.DECLARATION,
             CallsCapability.DECLARATION,
             TurnCapability.DECLARATION,

@@ -10,6 +10,7 @@ import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.admin.web.login.SingleSignOn;
 import org.trestle.auth.accounts.ExternalPasswordVerifier;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.cluster.api.NodeId;
@@ -45,6 +46,8 @@ public final class NodeHooks {
     private final List<Supplier<List<String>>> secrets = new CopyOnWriteArrayList<>();
     private final List<ExternalPasswordVerifier> passwordVerifiers = new CopyOnWriteArrayList<>();
     private final List<UnaryOperator<SaslMechanisms>> mechanisms = new CopyOnWriteArrayList<>();
+
+    private volatile SingleSignOn singleSignOn = SingleSignOn.NONE;
 
     /** @param shutdown receives the named resources that must be closed when the node stops */
     public NodeHooks(BiConsumer<String, AutoCloseable> shutdown) {
@@ -119,7 +122,16 @@ public final class NodeHooks {
         mechanisms.add(extension);
     }
 
+    /** Lets the web console accept the sessions of an identity provider. */
+    public void setSingleSignOn(SingleSignOn sessions) {
+        singleSignOn = sessions;
+    }
+
     // The methods that the node calls.
+
+    public SingleSignOn singleSignOn() {
+        return singleSignOn;
+    }
 
     public List<Subsystem> subsystems() {
         return List.copyOf(subsystems);

@@ -1,9 +1,7 @@
 package org.trestle.feature.ldap;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +11,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.bouncycastle.cert.X509CertificateHolder;
+import org.trestle.admin.certificates.CaFileOption;
 import org.trestle.auth.ldap.LdapFailure;
 import org.trestle.auth.ldap.LdapLoginStep;
 import org.trestle.auth.ldap.LdapOption;
@@ -32,8 +30,6 @@ import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.Subsystem;
-import org.trestle.runtime.pki.PkiException;
-import org.trestle.runtime.pki.PkiFile;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.text.TerminalEscaper;
 
@@ -194,13 +190,9 @@ public final class LdapCommands implements Subsystem {
                 values.put(option, value.strip());
             }
         }
-        String caFile = request.option(LdapOption.CA.flag());
-        String suppliedCa = request.terminal().suppliedSecret(LdapOption.CA.flag());
-        if (suppliedCa != null) {
-            values.put(
-                    LdapOption.CA, pem(new PkiFile("the CA certificate", suppliedCa.getBytes(StandardCharsets.UTF_8))));
-        } else if (caFile != null && !caFile.equalsIgnoreCase("none")) {
-            values.put(LdapOption.CA, pem(new PkiFile(caFile, request.terminal().file(caFile))));
+        String authorities = CaFileOption.read(request, LdapOption.CA.flag());
+        if (authorities != null) {
+            values.put(LdapOption.CA, authorities);
         }
         // If the URL or the bind DN changes, ask for the password again, so that the stored one is never sent to
         // another server or used for another account.
@@ -217,20 +209,6 @@ public final class LdapCommands implements Subsystem {
                     + " KiB; give only the directory's own CA in --ca-file");
         }
         return values;
-    }
-
-    private static String pem(PkiFile file) throws ConsoleException, IOException {
-        StringBuilder pem = new StringBuilder();
-        try {
-            for (X509CertificateHolder certificate : file.certificates()) {
-                pem.append("-----BEGIN CERTIFICATE-----\n")
-                        .append(Base64.getMimeEncoder().encodeToString(certificate.getEncoded()))
-                        .append("\n-----END CERTIFICATE-----\n");
-            }
-        } catch (PkiException invalid) {
-            throw new ConsoleException(String.valueOf(invalid.getMessage()), invalid);
-        }
-        return pem.toString();
     }
 
     private static void warn(ConsoleRequest request, List<String> warnings) {

@@ -61,9 +61,9 @@ public final class PublicHttpServers {
 
     /** Serves the join page, the page for users' spaces and their files, but none of the administration pages. */
     private record GuestPageRoute(PageRoute pages) implements HttpRoute {
-        private static final List<String> PAGES = List.of("/", "/join", "/spaces", "/invite");
+        private static final List<String> PAGES = List.of("/", "/join", "/spaces", "/invite", "/devices");
         private static final List<String> DIRECTORIES =
-                List.of("/join/", "/guest/", "/spaces/", "/invite/", "/shared/");
+                List.of("/join/", "/guest/", "/spaces/", "/invite/", "/devices/", "/shared/");
 
         @Override
         public HandlerPolicy policy() {

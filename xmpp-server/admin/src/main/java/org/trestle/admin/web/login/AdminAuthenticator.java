@@ -33,6 +33,7 @@ public final class AdminAuthenticator {
     private final LoginListener journal;
     private final HttpPasswordVerifier passwords;
     private final WebSessionStore sessions;
+    private final SingleSignOn singleSignOn;
     private final ErrorFormat errors;
 
     /**
@@ -52,7 +53,13 @@ public final class AdminAuthenticator {
             LoginListener journal,
             InstantSource clock) {}
 
+    /** Creates an authenticator that accepts only passwords and the sessions that they have started. */
     public AdminAuthenticator(Dependencies with) {
+        this(with, SingleSignOn.NONE);
+    }
+
+    public AdminAuthenticator(Dependencies with, SingleSignOn singleSignOn) {
+        this.singleSignOn = singleSignOn;
         this.callers = with.callers();
         this.journal = with.journal();
         this.passwords =
@@ -66,6 +73,7 @@ public final class AdminAuthenticator {
         this.journal = original.journal;
         this.passwords = original.passwords;
         this.sessions = original.sessions;
+        this.singleSignOn = original.singleSignOn;
         this.errors = errors;
     }
 
@@ -97,24 +105,26 @@ public final class AdminAuthenticator {
             Function<AdminPrincipal, CompletionStage<HttpRouteResponse>> then) {
         String authorization = request.header(HttpHeaderNames.AUTHORIZATION);
         String token = authorization == null ? token(request) : null;
-        if (authorization == null && token == null) {
+        AdminPrincipal signedIn = authorization == null ? singleSignOn.administrator(request) : null;
+        if (authorization == null && token == null && signedIn == null) {
             return HttpRoute.now(HttpPasswordVerifier.unauthorized(request, errors, missingCredentialsMessage));
         }
-        if (CsrfGuard.isCrossSite(request, token != null)) {
+        if (CsrfGuard.isCrossSite(request, authorization == null)) {
             return HttpRoute.now(crossSiteError());
         }
         Function<AdminPrincipal, CompletionStage<HttpRouteResponse>> admitted = caller -> {
             request.reserve().run();
             return caller.right().covers(needed) ? then.apply(caller) : HttpRoute.now(readOnlyError(caller));
         };
-        if (token != null) {
-            AdminPrincipal caller = loggedIn(token);
+        if (authorization == null) {
+            AdminPrincipal byPassword = token == null ? null : loggedIn(token);
+            AdminPrincipal caller = byPassword == null ? signedIn : byPassword;
             return caller == null
                     ? HttpRoute.now(HttpPasswordVerifier.unauthorized(
                             request, errors, "this session has expired; log in again"))
                     : admitted.apply(caller);
         }
-        String[] credentials = basic(authorization == null ? "" : authorization);
+        String[] credentials = basic(authorization);
         return credentials.length < 2
                 ? HttpRoute.now(HttpPasswordVerifier.unauthorized(
                         request, errors, "the Authorization header must use the Basic scheme"))
@@ -194,8 +204,12 @@ public final class AdminAuthenticator {
         json.writeStringField("role", caller.role().label());
     }
 
-    /** Ends the request's session, if there is one. */
+    /** Ends the request's sessions, whether a password or single sign-on has started them. */
     CompletionStage<HttpRouteResponse> logOut(HttpRequest request) {
+        return endPasswordSession(request).thenCompose(response -> singleSignOn.signOut(request, response));
+    }
+
+    private CompletionStage<HttpRouteResponse> endPasswordSession(HttpRequest request) {
         String token = token(request);
         if (token == null) {
             return HttpRoute.now(loggedOut(request));
@@ -236,9 +250,7 @@ public final class AdminAuthenticator {
     }
 
     private HttpRouteResponse crossSiteError() {
-        return errors.error(
-                HttpResponseStatus.FORBIDDEN,
-                "this may be a cross-site request; scripts must add the header \"X-Trestle: 1\"");
+        return errors.error(HttpResponseStatus.FORBIDDEN, CsrfGuard.REFUSAL);
     }
 
     private static @Nullable String token(HttpRequest request) {

@@ -5,7 +5,11 @@ import java.util.Set;
 import org.trestle.net.http.HttpRequest;
 
 /** Detects cross-site request forgery (CSRF). */
-final class CsrfGuard {
+public final class CsrfGuard {
+    /** The error message for a request that may have been forged. */
+    public static final String REFUSAL =
+            "this may be a cross-site request; scripts must add the header \"X-Trestle: 1\"";
+
     /**
      * The header that marks a request as coming from Trestle's own pages, which send it with the value 1. A page from
      * another origin cannot send it without CORS permission, which is never granted.
@@ -21,7 +25,7 @@ final class CsrfGuard {
      *
      * @param cookieAuthenticated whether the browser attached the credentials automatically, as it does with cookies
      */
-    static boolean isCrossSite(HttpRequest request, boolean cookieAuthenticated) {
+    public static boolean isCrossSite(HttpRequest request, boolean cookieAuthenticated) {
         if (SAFE_METHODS.contains(request.method()) || "1".equals(request.header(CSRF_HEADER))) {
             return false;
         }

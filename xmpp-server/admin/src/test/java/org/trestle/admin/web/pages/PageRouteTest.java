@@ -139,7 +139,7 @@ final class PageRouteTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"admin", "admin/manage", "guest", "spaces", "invite"})
+    @ValueSource(strings = {"admin", "admin/manage", "guest", "spaces", "invite", "devices"})
     void allLanguagesHaveSameKeysAndPlaceholders(String audience) throws Exception {
         Map<String, String> english = texts(audience, "en");
         for (String language : List.of("fr", "zh-Hant", "ar")) {
@@ -198,7 +198,7 @@ final class PageRouteTest {
     /** A server for guests must be able to omit the administrators' files. */
     @Test
     void guestScriptsDoNotReferToAdminFiles() throws Exception {
-        for (Path script : scripts("guest", "spaces", "invite", "shared")) {
+        for (Path script : scripts("guest", "spaces", "invite", "devices", "shared")) {
             assertFalse(Files.readString(script).contains("/admin/"), script.toString());
         }
         assertFalse(listener.get("/join").body().contains("/admin/"));
@@ -224,7 +224,7 @@ final class PageRouteTest {
     /** User input must never be interpreted as markup. */
     @Test
     void noScriptParsesHtml() throws Exception {
-        for (Path script : scripts("admin", "guest", "spaces", "invite", "shared")) {
+        for (Path script : scripts("admin", "guest", "spaces", "invite", "devices", "shared")) {
             String text = Files.readString(script);
             if (script.endsWith("xmpp.js")) {
                 // Stanzas are parsed as separate XML documents, no part of which is inserted into the page.
@@ -255,7 +255,7 @@ final class PageRouteTest {
     private static Set<String> loaded(String page) throws Exception {
         String texts = page.equals("/join")
                 ? "/guest/texts/"
-                : List.of("/spaces", "/invite").contains(page) ? page + "/texts/" : "/admin/texts/";
+                : List.of("/spaces", "/invite", "/devices").contains(page) ? page + "/texts/" : "/admin/texts/";
         Set<String> loaded = new TreeSet<>(List.of(texts + "en.json", texts + "ar.json"));
         Deque<String> next = new ArrayDeque<>(List.of(page));
         while (!next.isEmpty()) {

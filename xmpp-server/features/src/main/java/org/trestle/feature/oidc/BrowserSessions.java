@@ -1,0 +1,129 @@
+package org.trestle.feature.oidc;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.web.body.JsonResponses;
+import org.trestle.admin.web.login.AdminPrincipal;
+import org.trestle.admin.web.login.CsrfGuard;
+import org.trestle.admin.web.login.SingleSignOn;
+import org.trestle.auth.accounts.IdentityLink;
+import org.trestle.auth.accounts.IdentityLinkStore;
+import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.auth.accounts.Operator;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.keys.ClusterKey;
+import org.trestle.cluster.api.Tables;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
+
+/**
+ * The sessions of browsers whose people have signed in at the provider. A session is a device password that expires, and a
+ * cookie that holds it. The pages log in to XMPP with that password, and {@link CredentialRevocations} ends the session like any
+ * other login. Thread-safe.
+ */
+final class BrowserSessions implements SingleSignOn {
+    static final Duration LIFETIME = Duration.ofHours(12);
+
+    /** The password outlasts the cookie, so that a call that starts at the end of a session is not cut off. */
+    private static final Duration PASSWORD_LIFETIME = LIFETIME.multipliedBy(2);
+
+    /**
+     * A valid session.
+     *
+     * @param secret the password for XMPP
+     * @param role the role in the console, or null
+     */
+    record Session(String jid, String passwordId, String secret, Operator.@Nullable Role role) {
+        @Override
+        public String toString() {
+            return "Session[" + jid + "]";
+        }
+    }
+
+    private final ReplicatedAccountStore accounts;
+    private final IdentityLinkStore links;
+    private final OidcSettingsStore settings;
+    private final GrantStore grants;
+    private final EncryptedCookie cookie;
+
+    BrowserSessions(Tables tables, ReplicatedAccountStore accounts, GrantStore grants, ClusterKey clusterKey) {
+        this.accounts = accounts;
+        this.links = new IdentityLinkStore(tables);
+        this.settings = new OidcSettingsStore(tables);
+        this.grants = grants;
+        this.cookie = new EncryptedCookie("__Host-trestle-sso", "Strict", LIFETIME, clusterKey, grants::now);
+    }
+
+    /** Starts a session, and completes with {@code response} and the session's cookie. */
+    CompletionStage<HttpRouteResponse> begin(HttpRequest request, String jid, HttpRouteResponse response) {
+        long generation = accounts.revocations().issue(jid, "").generation();
+        return accounts.devicePasswordStore()
+                .issue(jid, "Browser", grants.now().plus(PASSWORD_LIFETIME))
+                .thenApply(issued -> cookie.set(
+                        response,
+                        List.of(
+                                jid,
+                                new LoginCredential(
+                                                "",
+                                                "",
+                                                generation,
+                                                issued.password().id())
+                                        .encode(),
+                                issued.secret(),
+                                Boolean.toString(request.peer().edge() == null))));
+    }
+
+    /** Returns the request's session, or null. */
+    @Nullable
+    Session find(HttpRequest request) {
+        List<String> values = cookie.read(request);
+        OidcSettings configured = values.isEmpty() ? null : settings.get();
+        if (configured == null) {
+            return null;
+        }
+        String jid = values.get(0);
+        LoginCredential credential = LoginCredential.decode(values.get(1));
+        IdentityLink person = links.find(jid);
+        Grant grant = grants.find(jid);
+        if (person == null
+                || grant == null
+                || !person.issuer().equals(configured.issuer())
+                || accounts.revocations().isRevokedOrDeleted(jid, credential)) {
+            return null;
+        }
+        // The edges do not serve the console, so a cookie that has passed through one must not open it anywhere.
+        boolean inside = Boolean.parseBoolean(values.get(3));
+        Operator.Role role = accounts.isAdmin(jid) ? Operator.Role.ADMIN : grant.consoleRole(configured);
+        return new Session(jid, credential.devicePassword(), values.get(2), inside ? role : null);
+    }
+
+    @Override
+    public @Nullable AdminPrincipal administrator(HttpRequest request) {
+        Session session = find(request);
+        return session == null || session.role() == null ? null : new AdminPrincipal(session.jid(), session.role());
+    }
+
+    @Override
+    public CompletionStage<HttpRouteResponse> signOut(HttpRequest request, HttpRouteResponse response) {
+        Session session = find(request);
+        if (session == null) {
+            return HttpRoute.now(response);
+        }
+        if (CsrfGuard.isCrossSite(request, true)) {
+            return HttpRoute.now(JsonResponses.error(HttpResponseStatus.FORBIDDEN, CsrfGuard.REFUSAL));
+        }
+        return accounts.devicePasswordStore()
+                .revoke(session.jid(), session.passwordId())
+                .handle(
+                        (revoked, failure) -> cookie.clear(
+                                failure == null
+                                        ? response
+                                        : JsonResponses.error(
+                                                HttpResponseStatus.SERVICE_UNAVAILABLE,
+                                                "this browser is signed out, but the cluster could not record that; revoke its session on the page /devices later")));
+    }
+}

@@ -1,0 +1,72 @@
+package org.trestle.feature.oidc;
+
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
+
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.NodeHooks;
+import org.trestle.auth.accounts.IdentityLinkStore;
+import org.trestle.auth.accounts.OperatorAccountStore;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.keys.ClusterKey;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.stream.LoginListener;
+
+/** Registers single sign-on through OpenID Connect with the node. */
+public final class OidcCapability {
+    public static final Capability DECLARATION = Capability.builder()
+            .commands(OidcCommands::definitions)
+            .commands(LinkedAccountCommands::definitions)
+            .table(OidcSettingsStore.TABLE, CONFIGURATION)
+            .table(GrantStore.TABLE, DURABLE_STATE)
+            .alarmCheckedByDoctor(
+                    ProviderMonitor.OIDC_UNAVAILABLE,
+                    "A node cannot use the OpenID provider, so single sign-on fails. `about` is the issuer.")
+            .build();
+
+    private OidcCapability() {}
+
+    /**
+     * What single sign-on needs besides the context.
+     *
+     * @param operators the accounts that can log in while the provider is down
+     * @param clusterKey protects the cookies
+     */
+    public record Dependencies(
+            ReplicatedAccountStore accounts,
+            OperatorAccountStore operators,
+            ClusterKey clusterKey,
+            LoginListener journal) {}
+
+    public static void install(NodeContext node, Dependencies uses) {
+        Tables tables = node.cluster().tables();
+        ReplicatedAccountStore accounts = uses.accounts();
+        OidcSettingsStore settings = new OidcSettingsStore(tables);
+        GrantStore grants = new GrantStore(tables, node.timers());
+        ProviderMonitor providers = new ProviderMonitor(settings, node.timers());
+        PersonConfirmer confirmer = new PersonConfirmer(accounts, new IdentityLinkStore(tables), grants);
+        BrowserSessions sessions = new BrowserSessions(tables, accounts, grants, uses.clusterKey());
+        NodeHooks hooks = node.hooks();
+        hooks.add(new OidcCommands(
+                node,
+                uses.operators(),
+                grants,
+                providers,
+                new OidcMaintenance(node, providers, confirmer, accounts.devicePasswordStore())));
+        hooks.addCommands(
+                LinkedAccountCommands.definitions(),
+                new LinkedAccountCommands(node.cluster(), accounts, grants, providers, confirmer));
+        hooks.addRoute(new SignInRoute(
+                providers,
+                new SignInHandler(tables, accounts, grants),
+                sessions,
+                uses.clusterKey(),
+                uses.journal(),
+                node.timers()));
+        hooks.addRoute(new SessionRoute(settings, sessions, grants, accounts.devicePasswordStore(), node.timers()));
+        hooks.setSingleSignOn(sessions);
+        hooks.addAlarms(providers);
+        hooks.addSecrets(settings::secrets);
+    }
+}

@@ -1,0 +1,132 @@
+package org.trestle.feature.oidc;
+
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.trestle.auth.keys.Hmac;
+
+/** The settings of the cluster's provider, as the operator has given them. The constructor throws {@link IllegalArgumentException}. */
+record OidcSettings(Map<OidcOption, String> values) {
+    private static final int DEFAULT_MAX_DAYS = 30;
+    private static final int MAX_VALUE_CHARS = 2000;
+    private static final int MAX_CA_CHARS = 64 << 10;
+
+    OidcSettings {
+        values = Map.copyOf(values);
+        requireValid(values);
+    }
+
+    static void requireValid(Map<OidcOption, String> values) {
+        for (OidcOption required :
+                List.of(OidcOption.ISSUER, OidcOption.CLIENT_ID, OidcOption.SECRET_FILE, OidcOption.DOMAIN)) {
+            if (!values.containsKey(required)) {
+                throw new IllegalArgumentException(required.flag() + " is required");
+            }
+        }
+        values.forEach((option, value) -> {
+            int limit = option == OidcOption.CA_FILE ? MAX_CA_CHARS : MAX_VALUE_CHARS;
+            if (value.length() > limit) {
+                throw new IllegalArgumentException(option.flag() + " has more than " + limit + " characters");
+            }
+        });
+        requireIssuer(values.getOrDefault(OidcOption.ISSUER, ""));
+        if (!values.getOrDefault(OidcOption.MAX_DAYS, "1").matches("[1-9][0-9]{0,2}")) {
+            throw new IllegalArgumentException("--max-days must be a number from 1 to 999");
+        }
+    }
+
+    /** The messages do not quote the URL, because it may contain credentials. */
+    private static void requireIssuer(String text) {
+        URI url;
+        try {
+            url = new URI(text);
+        } catch (URISyntaxException invalid) {
+            throw new IllegalArgumentException("--issuer must be a URL, such as https://id.example.com", invalid);
+        }
+        if (url.getHost() == null || url.getUserInfo() != null || url.getQuery() != null || url.getFragment() != null) {
+            throw new IllegalArgumentException(
+                    "--issuer must have the form https://HOST[:PORT][/PATH], with an ASCII host name and without a user or a query");
+        }
+        if (!"https".equals(url.getScheme()) && !isPlainLoopback(url)) {
+            throw new IllegalArgumentException(
+                    "--issuer must begin with https://, because secrets would otherwise cross the network unencrypted");
+        }
+        if (url.getPath().endsWith(OidcProvider.DISCOVERY_PATH)) {
+            throw new IllegalArgumentException("--issuer must be given without " + OidcProvider.DISCOVERY_PATH);
+        }
+    }
+
+    static boolean isPlainLoopback(URI url) {
+        return "http".equals(url.getScheme())
+                && url.getHost() != null
+                && url.getHost().matches("localhost|\\[::1]|127(\\.\\d{1,3}){3}");
+    }
+
+    /** Returns a value, or an empty string if it is not set. */
+    String get(OidcOption option) {
+        return values.getOrDefault(option, "");
+    }
+
+    String issuer() {
+        return get(OidcOption.ISSUER);
+    }
+
+    String domain() {
+        return get(OidcOption.DOMAIN);
+    }
+
+    String usernameClaim() {
+        return values.getOrDefault(OidcOption.USERNAME_CLAIM, "preferred_username");
+    }
+
+    String rolesClaim() {
+        return values.getOrDefault(OidcOption.ROLES_CLAIM, "groups");
+    }
+
+    boolean usesRoles() {
+        return Stream.of(OidcOption.USER_ROLE, OidcOption.AUDIT_ROLE, OidcOption.ADMIN_ROLE)
+                .anyMatch(values::containsKey);
+    }
+
+    /** Returns how long an account works after the provider has last confirmed its person. */
+    Duration maxUnconfirmed() {
+        String days = values.get(OidcOption.MAX_DAYS);
+        return Duration.ofDays(days == null ? DEFAULT_MAX_DAYS : Integer.parseInt(days));
+    }
+
+    /** Identifies the provider and the client, to which refresh tokens are bound. */
+    long clientVersion() {
+        return version(issuer(), get(OidcOption.CLIENT_ID));
+    }
+
+    /** Identifies the rules that give people a role in the console. */
+    long rulesVersion() {
+        return version(issuer(), rolesClaim(), get(OidcOption.AUDIT_ROLE), get(OidcOption.ADMIN_ROLE));
+    }
+
+    private static long version(String... parts) {
+        return ByteBuffer.wrap(Hmac.of(
+                        "HmacSHA256", new byte[1], String.join("\0", parts).getBytes(StandardCharsets.UTF_8)))
+                .getLong();
+    }
+
+    /** Returns the settings for display, without the secret. */
+    List<String> visible() {
+        return new TreeMap<>(values)
+                .entrySet().stream()
+                        .map(entry -> entry.getKey().flag() + " "
+                                + (entry.getKey().isFromFile() ? "(stored)" : entry.getValue()))
+                        .toList();
+    }
+
+    @Override
+    public String toString() {
+        return "OidcSettings" + visible();
+    }
+}

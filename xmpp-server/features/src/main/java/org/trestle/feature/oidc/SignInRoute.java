@@ -1,0 +1,204 @@
+package org.trestle.feature.oidc;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.admin.web.body.JsonResponses;
+import org.trestle.auth.keys.ClusterKey;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.BoundedExecutors;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.KeyedRateLimiter;
+import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.cluster.budget.RequestCost;
+import org.trestle.cluster.time.Timers;
+import org.trestle.feature.oidc.OidcProvider.PendingSignIn;
+import org.trestle.feature.oidc.SignInFailure.Reason;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.xmpp.stream.LoginListener;
+
+/**
+ * Serves the two steps of the authorization code flow: the redirect to the provider, and the return from it. The browser keeps
+ * the state between them, so it may return to any node that has the same host name.
+ */
+final class SignInRoute implements HttpRoute {
+    static final String START = "/sso/start";
+    static final String CALLBACK = "/sso/callback";
+
+    /** The page that explains a failure, and the default destination. */
+    private static final String DEVICES = "/devices";
+
+    /** The pages to which a sign-in may lead. No other site can be named. */
+    private static final Pattern DESTINATION =
+            Pattern.compile("/(devices|spaces|join(/[\\w.~%-]{0,100})?)?([?#][\\w.~%=&+/#?-]{0,500})?");
+
+    private static final Pattern HOST = Pattern.compile("([A-Za-z0-9.-]{1,253}|\\[[0-9A-Fa-f:.]{2,45}])(:[0-9]{1,5})?");
+    private static final Duration MAX_SIGN_IN_TIME = Duration.ofMinutes(15);
+    private static final int THREADS = 8;
+    private static final int MAX_QUEUED = 128;
+    private static final Logger LOG = LoggerFactory.getLogger(SignInRoute.class);
+
+    private final ProviderMonitor providers;
+    private final SignInHandler handler;
+    private final BrowserSessions sessions;
+    private final ClusterKey clusterKey;
+    private final LoginListener journal;
+    private final EncryptedCookie pendingCookie;
+    private final KeyedRateLimiter requests;
+    private final Executor executor = BoundedExecutors.create("oidc-sign-in", THREADS, MAX_QUEUED);
+
+    SignInRoute(
+            ProviderMonitor providers,
+            SignInHandler handler,
+            BrowserSessions sessions,
+            ClusterKey clusterKey,
+            LoginListener journal,
+            Timers timers) {
+        this.providers = providers;
+        this.handler = handler;
+        this.sessions = sessions;
+        this.clusterKey = clusterKey;
+        this.journal = journal;
+        // The browser must send this cookie with the provider's redirect, so it cannot be strict.
+        this.pendingCookie =
+                new EncryptedCookie("__Host-trestle-sso-pending", "Lax", MAX_SIGN_IN_TIME, clusterKey, timers::now);
+        this.requests = new KeyedRateLimiter(LimitedRate.SINGLE_SIGN_ON_REQUESTS, timers::nanos);
+    }
+
+    @Override
+    public HandlerPolicy policy() {
+        return AccessRule.EVERYONE.costing(RequestCost.KEY_DERIVATION);
+    }
+
+    @Override
+    public boolean serves(String path) {
+        return path.equals(START) || path.equals(CALLBACK);
+    }
+
+    @Override
+    public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
+        if (!request.method().equals("GET")) {
+            return HttpRoute.now(JsonResponses.wrongMethod(request.method(), "GET"));
+        }
+        if (request.path().equals(START)) {
+            String wanted = request.parameter("return");
+            String destination = wanted != null && DESTINATION.matcher(wanted).matches() ? wanted : DEVICES;
+            return run(request, destination, () -> start(request, destination));
+        }
+        List<String> pending = pendingCookie.read(request);
+        String state = request.parameter("state");
+        if (pending.isEmpty()
+                || state == null
+                || !MessageDigest.isEqual(
+                        state.getBytes(StandardCharsets.UTF_8), pending.get(0).getBytes(StandardCharsets.UTF_8))) {
+            // The cookie stays, so that a forged link cannot disturb a sign-in that is in progress.
+            return HttpRoute.now(failed(
+                    request,
+                    DEVICES,
+                    new SignInFailure(
+                            Reason.EXPIRED, "this browser has not started the sign-in, or has taken too long")));
+        }
+        String destination = pending.get(4);
+        PendingSignIn started = new PendingSignIn(pending.get(0), pending.get(1), pending.get(2), pending.get(3));
+        return run(request, destination, () -> finish(request, started, destination))
+                .thenApply(pendingCookie::clear);
+    }
+
+    private interface Step {
+        HttpRouteResponse run() throws SignInFailure, ConsoleException;
+    }
+
+    private CompletionStage<HttpRouteResponse> run(HttpRequest request, String destination, Step step) {
+        if (!requests.tryAcquire(request.peer().network())) {
+            return HttpRoute.now(failed(
+                    request, destination, new SignInFailure(Reason.BUSY, "too many sign-ins from this network")));
+        }
+        return BoundedExecutors.supply(executor, () -> {
+                    try {
+                        return step.run();
+                    } catch (SignInFailure failure) {
+                        return failed(request, destination, failure);
+                    } catch (ConsoleException failure) {
+                        return failed(
+                                request,
+                                destination,
+                                new SignInFailure(Reason.BUSY, String.valueOf(failure.getMessage()), failure));
+                    }
+                })
+                .exceptionally(failure -> {
+                    boolean full = FailureCauses.cause(failure) instanceof RejectedExecutionException;
+                    if (!full) {
+                        LOG.error("single sign-on failed: internal error", failure);
+                    }
+                    return failed(
+                            request,
+                            destination,
+                            new SignInFailure(
+                                    Reason.BUSY, full ? "too many sign-ins are in progress" : "internal error"));
+                });
+    }
+
+    private HttpRouteResponse start(HttpRequest request, String destination) throws SignInFailure, ConsoleException {
+        OidcProvider provider = providers.current();
+        if (!request.hasUsableHost() || !HOST.matcher(request.host()).matches()) {
+            throw new SignInFailure(
+                    Reason.PROVIDER, "the Host header is not usable for a redirect URI; a proxy must forward it");
+        }
+        Await.done(clusterKey.ensure(), Await.CHANGE_TIMEOUT);
+        // A forged Host header gains nothing, because the provider accepts only the redirect URIs that are registered
+        // there.
+        PendingSignIn pending = PendingSignIn.create("https://" + request.host() + CALLBACK);
+        return pendingCookie.set(
+                redirect(provider.authorizationUrl(pending)),
+                List.of(pending.state(), pending.nonce(), pending.verifier(), pending.redirectUri(), destination));
+    }
+
+    private HttpRouteResponse finish(HttpRequest request, PendingSignIn pending, String destination)
+            throws SignInFailure, ConsoleException {
+        OidcProvider provider = providers.current();
+        String issuer = request.parameter("iss");
+        if (issuer != null && !issuer.equals(provider.settings().issuer())) { // RFC 9207
+            throw new SignInFailure(
+                    Reason.PROVIDER, "the answer names another issuer: " + SignInFailure.quoted(issuer));
+        }
+        String code = request.parameter("code");
+        if (code == null || code.isBlank()) {
+            throw new SignInFailure(
+                    Reason.DENIED,
+                    "the provider answered with the error " + SignInFailure.quoted(request.parameter("error")));
+        }
+        String jid = handler.signIn(provider, code, pending);
+        HttpRouteResponse response =
+                Await.done(sessions.begin(request, jid, redirect(destination)), Await.CHANGE_TIMEOUT);
+        journal.admitted(request.client(), jid, request.secure());
+        return response;
+    }
+
+    private HttpRouteResponse failed(HttpRequest request, String destination, SignInFailure failure) {
+        journal.refused(request.client(), null, "single-sign-on", failure.description());
+        return redirect(DEVICES + "?problem=" + failure.reason().label() + "&return="
+                + URLEncoder.encode(destination, StandardCharsets.UTF_8));
+    }
+
+    private static HttpRouteResponse redirect(String location) {
+        return HttpRouteResponse.empty(HttpResponseStatus.SEE_OTHER)
+                .with(HttpHeaderNames.LOCATION, location)
+                .with(HttpHeaderNames.CACHE_CONTROL, "no-store")
+                .with("referrer-policy", "no-referrer");
+    }
+}

@@ -1,0 +1,256 @@
+package org.trestle.feature.oidc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.PlainJWT;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.trestle.auth.accounts.AnonymousUsernames;
+import org.trestle.auth.accounts.Operator;
+import org.trestle.auth.keys.Hmac;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.peer.ConnectionPeer;
+
+final class SignInTest extends SignInFixture {
+    @Test
+    void theSubjectSelectsTheAccountAndTheNameNeverDoes() throws Exception {
+        assertEquals("/join", signIn("s1"));
+        person("s1", "renamed", "staff");
+        assertEquals("/join", signIn("s1"));
+        assertEquals(ALICE, session().jid());
+
+        cookies.clear();
+        done(accounts.add("root@example.com", "secret", true));
+        for (String name : List.of("alice", "ALICE", "alice@example.com", "root")) {
+            person("s2", name, "admins");
+            assertEquals(problem("taken"), signIn("s2"), name);
+        }
+        for (String name : List.of("alice@other.example", "a b", "a/b", "", AnonymousUsernames.next())) {
+            person("s2", name, "admins");
+            assertEquals(problem("name"), signIn("s2"), name);
+        }
+        assertNull(session());
+        assertEquals(2, accounts.size());
+    }
+
+    @Test
+    void anAddressMustBeVerified() throws Exception {
+        configure(Map.of(OidcOption.USERNAME_CLAIM, "email", OidcOption.ROLES_CLAIM, "realm.roles"));
+        for (boolean verified : List.of(false, true)) {
+            provider.people.put(
+                    "s1",
+                    Map.of("email", ALICE, "email_verified", verified, "realm", Map.of("roles", List.of("staff"))));
+            assertEquals(verified ? "/join" : problem("name"), signIn("s1"));
+        }
+    }
+
+    @Test
+    void anInvalidIdTokenSignsNobodyIn() throws Exception {
+        Map<String, Function<JWTClaimsSet.Builder, String>> invalid = Map.of(
+                "issuer", claims -> TestProvider.sign(claims.issuer(provider.issuer() + "/other"), provider.key),
+                "audience", claims -> TestProvider.sign(claims.audience("other"), provider.key),
+                "nonce", claims -> TestProvider.sign(claims.claim("nonce", "other"), provider.key),
+                "no nonce", claims -> TestProvider.sign(claims.claim("nonce", null), provider.key),
+                "expiry",
+                        claims -> TestProvider.sign(
+                                claims.expirationTime(Date.from(Instant.now().minusSeconds(600))), provider.key),
+                "subject", claims -> TestProvider.sign(claims.subject("not that of UserInfo"), provider.key),
+                "key", claims -> TestProvider.sign(claims, TestProvider.newKey()),
+                "unsigned", claims -> new PlainJWT(claims.build()).serialize(),
+                "client secret", SignInTest::signWithClientSecret,
+                "not a token", claims -> "text");
+        for (var each : invalid.entrySet()) {
+            provider.idTokens = each.getValue();
+            assertEquals(problem("provider"), signIn("s1"), each.getKey());
+        }
+        assertEquals(0, accounts.size());
+
+        provider.key = TestProvider.newKey();
+        provider.idTokens = claims -> TestProvider.sign(claims, provider.key);
+        assertEquals("/join", signIn("s1"), "a new key is fetched");
+    }
+
+    private static String signWithClientSecret(JWTClaimsSet.Builder claims) {
+        String signed = new JWSHeader(JWSAlgorithm.HS256).toBase64URL() + "."
+                + claims.build().toPayload().toBase64URL();
+        byte[] mac = Hmac.of(
+                "HmacSHA256",
+                TestProvider.SECRET.getBytes(StandardCharsets.UTF_8),
+                signed.getBytes(StandardCharsets.UTF_8));
+        return signed + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(mac);
+    }
+
+    @Test
+    void onlyTheBrowserThatStartedCanFinishAndOnlyOnce() throws Exception {
+        String expired = "/devices?problem=expired&return=%2Fdevices";
+        Map<String, List<String>> foreign = provider.authorize(start("/join"), "s1");
+        cookies.clear();
+        assertEquals(expired, finish(foreign));
+        Map<String, List<String>> own = provider.authorize(start("/join"), "s1");
+        assertEquals(expired, finish(foreign));
+
+        Map<String, String> copy = Map.copyOf(cookies);
+        assertEquals(
+                problem("denied"),
+                finish(Map.of("code", foreign.get("code"), "state", own.get("state"))),
+                "PKCE binds the code");
+        cookies.putAll(copy);
+        assertEquals("/join", finish(own));
+        cookies.putAll(copy);
+        assertEquals(problem("denied"), finish(own));
+
+        Map<String, List<String>> slow = provider.authorize(start("/join"), "s1");
+        elapsed = Duration.ofMinutes(16);
+        assertEquals(expired, finish(slow));
+    }
+
+    @Test
+    void aSignInLeadsOnlyToOwnPages() throws Exception {
+        for (String elsewhere : List.of(
+                "//other.example", "https://other.example", "/\\other.example", "/join/../..//x", "/?\r\nx: y")) {
+            assertEquals("/devices", finish(provider.authorize(start(elsewhere), "s1")), elsewhere);
+        }
+        for (String own : List.of("/#/users?part=a", "/join/12?user=&secret=a_b-c")) {
+            assertEquals(own, finish(provider.authorize(start(own), "s1")));
+        }
+    }
+
+    @Test
+    void rolesComeFromClaims() throws Exception {
+        person("s1", "alice");
+        assertEquals(problem("role"), signIn("s1"));
+        assertEquals(0, accounts.size());
+        person("s1", "alice", "staff", "admins-of-something-else");
+        signIn("s1");
+        assertNull(consoleRole());
+        person("s1", "alice", "auditors");
+        signIn("s1");
+        assertEquals(Operator.Role.AUDIT, consoleRole());
+        person("s1", "alice", "auditors", "admins");
+        signIn("s1");
+        assertEquals(Operator.Role.ADMIN, consoleRole());
+
+        configure(Map.of(OidcOption.ADMIN_ROLE, "others"));
+        assertNull(consoleRole(), "the former rules no longer apply");
+        configure(Map.of());
+        peer = ConnectionPeer.throughEdge("edge1", peer.client(), peer.server());
+        signIn("s1");
+        assertNotNull(session());
+        assertNull(consoleRole(), "an edge has seen this cookie");
+    }
+
+    @Test
+    void aSessionEndsInEveryWay() throws Exception {
+        List<Callable<?>> endings = List.of(
+                () -> send(api, request("POST", "/api/sso/sign-out", Map.of(), "")),
+                () -> done(accounts.revocations().revoke(ALICE, null)),
+                () -> done(accounts.devicePasswordStore().revoke(ALICE, null)),
+                () -> done(accounts.enable(ALICE, false).thenCompose(disabled -> accounts.enable(ALICE, true))),
+                () -> done(accounts.del(ALICE)),
+                () -> elapsed = BrowserSessions.LIFETIME,
+                () -> done(settings.remove()));
+        for (Callable<?> ending : endings) {
+            signIn("s1");
+            Map<String, String> stolen = Map.copyOf(cookies);
+            assertNotNull(session());
+            ending.call();
+            cookies.putAll(stolen);
+            assertEquals(
+                    401,
+                    send(api, request("POST", "/api/sso/passwords", Map.of(), "{\"name\":\"x\"}"))
+                            .status()
+                            .code());
+        }
+        assertEquals(problem("off"), start("/join"));
+    }
+
+    @Test
+    void theApiRefusesForgedAndForeignRequests() throws Exception {
+        signIn("s1");
+        String foreign = session().passwordId();
+        person("s2", "bob", "staff");
+        signIn("s2");
+        assertEquals(
+                404,
+                send(api, request("POST", "/api/sso/passwords/revoke", Map.of(), "{\"id\":\"" + foreign + "\"}"))
+                        .status()
+                        .code());
+        assertEquals(
+                400,
+                send(api, request("POST", "/api/sso/passwords", Map.of(), "{}"))
+                        .status()
+                        .code());
+        for (String path : List.of("/api/sso/passwords", "/api/sso/passwords/revoke", "/api/sso/sign-out")) {
+            HttpRequest crossSite = request("POST", path, Map.of(), "{\"name\":\"x\"}");
+            crossSite.headers().remove("X-Trestle").add("Origin", "https://other.example");
+            assertEquals(403, send(api, crossSite).status().code(), path);
+        }
+        String genuine = cookies.get("__Host-trestle-sso");
+        start("/join");
+        for (String forged : List.of(
+                "x", "....", genuine.substring(0, genuine.length() - 3), cookies.get("__Host-trestle-sso-pending"))) {
+            cookies.put("__Host-trestle-sso", forged);
+            assertNull(session(), forged);
+        }
+    }
+
+    @Test
+    void aDisabledAccountStaysDisabled() throws Exception {
+        signIn("s1");
+        done(accounts.enable(ALICE, false));
+        assertEquals(problem("disabled"), signIn("s1"));
+    }
+
+    @Test
+    void anUnusableProviderRaisesAnAlarm() throws Exception {
+        Map<String, Object> faults = Map.of(
+                "issuer",
+                provider.issuer() + "/",
+                "token_endpoint",
+                provider.issuer().replace("http:", "ftp:"),
+                "jwks_uri",
+                provider.issuer() + "/missing",
+                "padding",
+                "x".repeat(1 << 20));
+        for (var fault : faults.entrySet()) {
+            provider.discovery.put(fault.getKey(), fault.getValue());
+            assertEquals(problem("provider"), start("/join"), fault.getKey());
+            assertEquals(1, providers.now().size());
+            provider.discovery.clear();
+        }
+        assertEquals("/join", signIn("s1"));
+        assertEquals(List.of(), providers.now());
+    }
+
+    @Test
+    void theSettingsAreValidatedAndHideTheSecret() {
+        for (String issuer : List.of(
+                "http://id.example",
+                "id.example",
+                "https://a:b@id.example",
+                "https://id.example?x",
+                "https://id.example" + OidcProvider.DISCOVERY_PATH)) {
+            assertTrue(assertThrows(IllegalArgumentException.class, () -> configure(Map.of(OidcOption.ISSUER, issuer)))
+                    .getMessage()
+                    .startsWith("--issuer"));
+        }
+        assertThrows(IllegalArgumentException.class, () -> configure(Map.of(OidcOption.MAX_DAYS, "0")));
+        assertFalse(settings.get().toString().contains(TestProvider.SECRET));
+    }
+}
