@@ -53,7 +53,13 @@ public final class OidcCapability {
                 uses.operators(),
                 grants,
                 providers,
-                new OidcMaintenance(node, providers, confirmer, accounts.devicePasswordStore())));
+                new OidcMaintenance(
+                        node.cluster(),
+                        node.timers(),
+                        node.metrics(),
+                        providers,
+                        confirmer,
+                        accounts.devicePasswordStore())));
         hooks.addCommands(
                 LinkedAccountCommands.definitions(),
                 new LinkedAccountCommands(node.cluster(), accounts, grants, providers, confirmer));

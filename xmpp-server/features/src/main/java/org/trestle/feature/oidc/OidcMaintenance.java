@@ -1,5 +1,6 @@
 package org.trestle.feature.oidc;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -7,7 +8,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
-import org.trestle.admin.capability.NodeContext;
 import org.trestle.auth.accounts.DevicePasswordStore;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
@@ -43,24 +43,28 @@ final class OidcMaintenance implements AutoCloseable {
     private volatile Instant failingUntil = Instant.EPOCH;
 
     OidcMaintenance(
-            NodeContext node, ProviderMonitor monitor, PersonConfirmer confirmer, DevicePasswordStore passwords) {
-        Cluster cluster = node.cluster();
+            Cluster cluster,
+            Timers timers,
+            MeterRegistry metrics,
+            ProviderMonitor monitor,
+            PersonConfirmer confirmer,
+            DevicePasswordStore passwords) {
         this.settings = new OidcSettingsStore(cluster.tables());
         this.monitor = monitor;
         this.confirmer = confirmer;
-        this.timers = node.timers();
-        this.confirmationHealth = new BackgroundTaskHealth("oidc-confirmation", node.metrics());
+        this.timers = timers;
+        this.confirmationHealth = new BackgroundTaskHealth("oidc-confirmation", metrics);
         // The provider's failures have their own health, because the task would retry them every few seconds.
         this.confirmations = new ClusterTask(
                 cluster,
                 timers,
-                new BackgroundTaskHealth("oidc-suspension", node.metrics()),
+                new BackgroundTaskHealth("oidc-suspension", metrics),
                 () -> settings.get() != null,
                 () -> BoundedExecutors.supply(background, this::confirmBatch).thenCompose(more -> more));
         this.expiries = new ClusterTask(
                 cluster,
                 timers,
-                new BackgroundTaskHealth("device-password-expiry", node.metrics()),
+                new BackgroundTaskHealth("device-password-expiry", metrics),
                 () -> !passwords.isEmpty(),
                 () -> BoundedExecutors.supply(background, passwords::deleteExpired)
                         .thenCompose(more -> more));

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.accounts.Operator;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.feature.oidc.PersonConfirmer.Outcome;
 
 final class PersonConfirmerTest extends SignInFixture {
@@ -113,6 +120,46 @@ final class PersonConfirmerTest extends SignInFixture {
             }
         } finally {
             nodes.shutdownNow();
+        }
+    }
+
+    @Test
+    void theBackgroundWorkNeedsNoOperator() throws Exception {
+        NodeId self = new NodeId("0000000000000001");
+        Map<String, Object> answers = Map.of(
+                "tables",
+                tables,
+                "serving",
+                true,
+                "status",
+                new ClusterStatus(self, true, NodeRole.LEADER, 1, self, null, null, 0, List.of()));
+        Cluster cluster = (Cluster) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {Cluster.class},
+                (proxy, method, arguments) -> answers.get(method.getName()));
+        SimpleMeterRegistry metrics = new SimpleMeterRegistry();
+        configure(Map.of(OidcOption.MAX_DAYS, "999"));
+        signIn("s1");
+        try (OidcMaintenance maintenance =
+                new OidcMaintenance(cluster, this, metrics, providers, confirmer, accounts.devicePasswordStore())) {
+            maintenance.start();
+            provider.failingPath = OidcProvider.DISCOVERY_PATH;
+            advanceUntil(() -> !providers.now().isEmpty());
+            provider.secret = "rotated";
+            provider.failingPath = null;
+            advanceUntil(() -> metrics.get(BackgroundTaskHealth.FAILING_METER)
+                            .tag(BackgroundTaskHealth.TAG, "oidc-confirmation")
+                            .gauge()
+                            .value()
+                    == 1);
+            assertFalse(suspended());
+
+            provider.secret = TestProvider.SECRET;
+            provider.people.remove("s1");
+            advanceUntil(this::suspended);
+
+            elapsed = elapsed.plusDays(1);
+            advanceUntil(accounts.devicePasswordStore()::isEmpty);
         }
     }
 

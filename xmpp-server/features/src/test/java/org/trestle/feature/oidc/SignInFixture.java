@@ -1,6 +1,7 @@
 package org.trestle.feature.oidc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -14,7 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -49,6 +53,7 @@ abstract class SignInFixture implements Timers {
     final SessionRoute api = new SessionRoute(settings, sessions, grants, accounts.devicePasswordStore(), this);
     final SignInRoute first = signInRoute();
     final SignInRoute second = signInRoute();
+    private final List<Map.Entry<Duration, Runnable>> timers = new CopyOnWriteArrayList<>();
     final Map<String, String> cookies = new HashMap<>();
 
     ConnectionPeer peer = ConnectionPeer.direct(new InetSocketAddress("127.0.0.1", 1));
@@ -182,6 +187,23 @@ abstract class SignInFixture implements Timers {
 
     @Override
     public Timers.Timer after(Duration delay, Runnable task) {
-        throw new AssertionError("the routes set no timers");
+        Map.Entry<Duration, Runnable> timer = Map.entry(elapsed.plus(delay), task);
+        timers.add(timer);
+        return () -> timers.remove(timer);
+    }
+
+    /** Advances the clock and runs its timers until the work that they start on other threads has met the condition. */
+    void advanceUntil(BooleanSupplier condition) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
+        while (!condition.getAsBoolean()) {
+            assertTrue(System.nanoTime() < deadline, "the condition was not met");
+            elapsed = elapsed.plusSeconds(10);
+            for (var timer : timers) {
+                if (timer.getKey().compareTo(elapsed) <= 0 && timers.remove(timer)) {
+                    timer.getValue().run();
+                }
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
     }
 }
