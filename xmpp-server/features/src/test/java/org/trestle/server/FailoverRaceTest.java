@@ -2,9 +2,12 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import org.trestle.xmpp.stream.c2s.ResumeResult;
+import org.trestle.protocol.jid.BareJid;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -93,6 +96,28 @@ final class FailoverRaceTest extends ArchiveFixture {
         Peer resumed = resumed(bob, 2, id, 0, 0);
         resumed.expectMessage("early");
         resumed.expectNothing();
+    }
+
+    @Test
+    void aMessageForASessionWhoseSnapshotNeverArrivesReachesTheNextSession() throws Exception {
+        cluster.node(1).dropsFrames = FrameType::isReplication;
+        String id = enabled(bob);
+        cluster.settle();
+        cluster.kill(cluster.node(1));
+        alice.chat(bob.jid, "collected");
+        cluster.settleAll();
+        TestCluster.Node standby = cluster.node(2);
+        standby.jammed(true); // The client resumes before the standby has given up on the snapshot.
+        cluster.declareLost(cluster.node(1));
+        CompletableFuture<ResumeResult> attempt =
+                bob.resuming(standby, new Peer(cluster.loop(), (BareJid) bob.jid.bare()), id, 0);
+        FederatedNetwork.awaitCondition(
+                "the session has moved", () -> standby.directory.waiting().isEmpty());
+        standby.jammed(false);
+        assertInstanceOf(ResumeResult.Failed.class, await(attempt));
+        cluster.settleAll();
+
+        standby.client("bob", "b").available(0).expectMessage("collected");
     }
 
     @Test

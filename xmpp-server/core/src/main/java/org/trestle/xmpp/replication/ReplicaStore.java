@@ -182,16 +182,19 @@ final class ReplicaStore implements SessionReplicas {
         sources.put(session, from);
         departures.remove(session);
         SessionReplica collected = expected.remove(session, from);
-        SessionReplica earlier = collected == null ? previous : collected;
+        prepend(collected == null ? previous : collected, snapshot);
+        replicas.changed(session);
+        endpoints.invalidateLookups();
+    }
+
+    private static void prepend(@Nullable SessionReplica earlier, SessionReplica snapshot) {
         if (earlier != null) {
             synchronized (snapshot) {
                 synchronized (earlier) {
                     snapshot.prependFromLog(earlier);
                 }
             }
-            replicas.changed(session);
         }
-        endpoints.invalidateLookups();
     }
 
     /** Prepares for the first snapshot of a session that was bound or has moved, if this node is the standby of its node. */
@@ -380,6 +383,8 @@ final class ReplicaStore implements SessionReplicas {
     }
 
     private void handOverWhenDrained(String session, Departure move) {
+        // This node may next expect a snapshot from the session's new node.
+        SessionReplica collected = expected.remove(session, move.source);
         awaitingFrames.add(session);
         whenDrained(move.source, () -> {
             // If the new node has replicated the session meanwhile, the replica is a newer one and must stay.
@@ -388,9 +393,12 @@ final class ReplicaStore implements SessionReplicas {
             awaitingFrames.remove(session);
             if (replica == null) {
                 handoverFuture(move.moveId).completeExceptionally(unknownSession());
-                rerouteCollected(session, move);
+                if (collected != null) {
+                    reroute(session, collected, move);
+                }
                 return;
             }
+            prepend(collected, replica);
             synchronized (replica) {
                 replica.stopFollowingLog(move.index);
             }
@@ -399,16 +407,13 @@ final class ReplicaStore implements SessionReplicas {
     }
 
     /** Reroutes the archived messages of a session whose snapshot never came. Their senders forgot them at its move. */
-    private void rerouteCollected(String session, Departure move) {
-        SessionReplica collected = expected.remove(session, move.source);
-        if (collected != null) {
-            cluster.bus().loop().execute(() -> {
-                synchronized (collected) {
-                    collected.stopFollowingLog(move.index);
-                    collected.rerouteFromLog(router, session, timers.now());
-                }
-            });
-        }
+    private void reroute(String session, SessionReplica collected, Departure move) {
+        cluster.bus().loop().execute(() -> {
+            synchronized (collected) {
+                collected.stopFollowingLog(move.index);
+                collected.rerouteFromLog(router, session, timers.now());
+            }
+        });
     }
 
     private void handOver(String moveId, ClientSession session, int committed) {
