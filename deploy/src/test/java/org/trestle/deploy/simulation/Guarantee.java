@@ -121,6 +121,9 @@ final class Guarantee {
                 && follows(send, Workload.BRIDGE, EventType.LOSES)) {
             return "broken component connection";
         }
+        if (isLoss && recipient.equals(Workload.BRIDGE) && hasJustGivenUp(Workload.BRIDGE, send)) {
+            return "broken component connection";
+        }
         if (isOrder
                 && recipient.equals(Workload.BRIDGE)
                 && follows(send, sender, EventType.RESUMES)
@@ -284,6 +287,14 @@ final class Guarantee {
                         .anyMatch(event -> event.argument(1).equals(send.argument(1)))
                 && all(send.actor(), EventType.RESUMES)
                         .anyMatch(event -> event.line() > send.line() && event.line() < acknowledged);
+    }
+
+    /** Returns whether the peer had just abandoned a connection, to which the server may still have written the stanza. */
+    private boolean hasJustGivenUp(String peer, HistoryEvent send) {
+        return all(peer, EventType.LOSES)
+                .anyMatch(loss -> loss.argument(0).equals("timeout")
+                        && loss.micros() <= send.micros()
+                        && loss.micros() > send.micros() - REPLICATION_MICROS);
     }
 
     private boolean hasLostSession(String client) {

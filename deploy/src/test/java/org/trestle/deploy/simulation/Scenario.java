@@ -98,6 +98,11 @@ final class Scenario {
         workload.stopSending();
         await("all stanzas are acknowledged", () -> workload.unsettled().isEmpty(), workload::unsettled);
         awaitDeliveries();
+        if (remote != null) {
+            // A link that repeats a stanza after its recipient has left would leave an offline message behind.
+            await("the links are idle", () -> allNodes.stream().noneMatch(SimNode::hasQueuedForOtherServer), List::of);
+            world.timers().advance(POLL_INTERVAL);
+        }
         workload.finish();
         new Guarantee(history.events(), cluster, faults.outages()).check(world::fail, exceptions::add);
         await("all queues and budgets are empty", () -> leftovers().isEmpty(), this::leftovers);

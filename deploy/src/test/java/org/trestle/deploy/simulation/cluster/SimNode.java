@@ -1,5 +1,8 @@
 package org.trestle.deploy.simulation.cluster;
 
+import org.trestle.feature.federation.FederationStatus;
+import org.trestle.feature.federation.Federation;
+import java.time.Duration;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.config.MeterFilter;
@@ -220,6 +223,15 @@ public final class SimNode {
                 && host.isRunning()
                 && server != null
                 && server.server().isReady();
+    }
+
+    /** Returns whether a link of this node waits for an acknowledgement. Advances the time until the node has answered. */
+    public boolean hasQueuedForOtherServer() {
+        Federation federation = server.server().federation();
+        CompletableFuture<FederationStatus> status =
+                CompletableFuture.completedFuture(null).thenComposeAsync(start -> federation.status(), host.worker());
+        return !world.timers().advanceUntil(status::isDone, Duration.ofSeconds(1))
+                || status.join().links().stream().anyMatch(link -> link.queuedStanzas() > 0);
     }
 
     /** Returns the use of each budget that is not empty. */
