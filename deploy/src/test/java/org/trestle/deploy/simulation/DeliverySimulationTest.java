@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -16,6 +18,7 @@ import org.trestle.deploy.simulation.loader.Defect;
 /** Runs the delivery simulation, and checks that it is reproducible and can fail. */
 class DeliverySimulationTest {
     private static final int FIXED_SEEDS = Integer.getInteger("trestle.seeds", 80);
+    private static final int COMMIT_SEEDS = 8;
     private static final int MAX_SEEDS_PER_DEFECT = 500;
 
     private static Simulator simulator;
@@ -34,6 +37,22 @@ class DeliverySimulationTest {
     @Test
     void fixedSeedsKeepTheGuarantee() {
         assertPasses(1, FIXED_SEEDS);
+    }
+
+    @Test
+    void theSeedsOfThisCommitKeepTheGuarantee() throws InterruptedException {
+        assertPasses(commitSeed(), COMMIT_SEEDS);
+    }
+
+    /** Returns the start of the commit's hash. A copy of the sources without Git continues after the fixed seeds. */
+    private static long commitSeed() throws InterruptedException {
+        try {
+            Process git = new ProcessBuilder("git", "rev-parse", "HEAD").start();
+            String hash = new String(git.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+            return git.waitFor() == 0 ? Long.parseLong(hash.substring(0, 12), 16) : FIXED_SEEDS + 1;
+        } catch (IOException noGit) {
+            return FIXED_SEEDS + 1;
+        }
     }
 
     @Test

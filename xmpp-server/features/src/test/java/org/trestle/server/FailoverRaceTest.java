@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import org.trestle.xmpp.stream.c2s.ResumeResult;
-import org.trestle.protocol.jid.BareJid;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.trestle.protocol.jid.BareJid;
 import org.trestle.xmpp.route.bus.FrameType;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Reproduces the interleavings of moves, failures and deliveries that the delivery simulation has found. */
 final class FailoverRaceTest extends ArchiveFixture {

@@ -1,8 +1,5 @@
 package org.trestle.deploy.simulation.cluster;
 
-import org.trestle.feature.federation.FederationStatus;
-import org.trestle.feature.federation.Federation;
-import java.time.Duration;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.config.MeterFilter;
@@ -10,6 +7,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.Channel;
 import java.net.InetAddress;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -38,6 +36,8 @@ import org.trestle.deploy.simulation.runtime.SimLoop;
 import org.trestle.deploy.simulation.runtime.SimSocket;
 import org.trestle.deploy.simulation.runtime.SimTransport;
 import org.trestle.deploy.simulation.runtime.World;
+import org.trestle.feature.federation.Federation;
+import org.trestle.feature.federation.FederationStatus;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.server.RedirectTargets;
 import org.trestle.server.SimulatedServer;
