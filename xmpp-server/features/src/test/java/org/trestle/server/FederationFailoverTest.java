@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.FederatedNetwork.await;
 import static org.trestle.server.FederationTest.chat;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.server.FederatedNetwork.Site;
+import org.trestle.xmpp.route.bus.FrameCodec;
 
 /** Tests that stanzas between two clusters arrive exactly once and in order when a node of either is lost or stopped. */
 final class FederationFailoverTest {
@@ -107,6 +109,26 @@ final class FederationFailoverTest {
             alice.send(chat("bob@b.test/r", "after"));
             bob.until("<body>after<");
             assertEquals(1, b.counted("resumed"));
+        }
+    }
+
+    @Test
+    void aResumptionDoesNotAcknowledgeAStanzaThatIsStillInFlight() throws Exception {
+        try (Wire alice = a.client(2, "alice");
+                Wire bob = b.client(2, "bob")) {
+            bob.send("<enable xmlns='urn:xmpp:sm:3' resume='true'/>").until("<enabled");
+            connectFirstNodes(bob);
+            TestCluster.Node receiving = b.cluster.node(0);
+            AtomicBoolean isInFlight = new AtomicBoolean();
+            receiving.barriersBlocked = true;
+            receiving.dropsFrames = frame -> FrameCodec.isStanza(frame) && !isInFlight.getAndSet(true);
+            alice.send(chat("bob@b.test/r", "in flight"));
+            FederatedNetwork.awaitCondition("the message is in flight", isInFlight::get);
+
+            a.lose(0);
+            alice.send(chat("bob@b.test/r", "later"));
+            assertEquals("in flight", bob.until("<body>([^<]+)<").group(1));
+            receiving.barriersBlocked = false;
         }
     }
 

@@ -134,14 +134,6 @@ final class InboundStanzaHandler {
         return received;
     }
 
-    /**
-     * Returns the handled count (XEP-0198) that may be acknowledged to the peer. It includes only the stanzas that
-     * precede the first one with a pending Raft commit.
-     */
-    int settled() {
-        return pendingCommits.settled(received);
-    }
-
     long total() {
         return total;
     }

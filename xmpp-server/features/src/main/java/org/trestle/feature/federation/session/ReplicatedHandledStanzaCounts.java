@@ -11,7 +11,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.budget.BoundedMap;
@@ -31,6 +33,9 @@ public final class ReplicatedHandledStanzaCounts {
      */
     private static final int QUERY_TIMEOUT_MILLIS = 500;
 
+    /** How long a resumption waits for the last stanzas of the previous connection. The peer resends them otherwise. */
+    private static final int FINAL_COUNT_TIMEOUT_MILLIS = 300;
+
     /** Replicates the handled count of an inbound stream to the standby node. */
     public interface Replication {
         /** Runs {@code task} on the event loop when the standby has the count, or at once if there is no standby. */
@@ -41,6 +46,7 @@ public final class ReplicatedHandledStanzaCounts {
     private final EventLoop loop;
     private final Replication replication;
     private final Map<String, ServerSession> live = new HashMap<>();
+    private final Map<String, CompletableFuture<Void>> finalCounts = new HashMap<>();
     private final Map<String, Integer> counts = BoundedMap.lru(MAX_STREAMS);
 
     public ReplicatedHandledStanzaCounts(Cluster cluster, EventLoop loop, Replication replication) {
@@ -54,8 +60,8 @@ public final class ReplicatedHandledStanzaCounts {
         cluster.rpc()
                 .register(
                         SUBJECT,
-                        request -> CompletableFuture.supplyAsync(
-                                () -> release(new String(request, StandardCharsets.UTF_8)), loop));
+                        request -> CompletableFuture.completedFuture(new String(request, StandardCharsets.UTF_8))
+                                .thenComposeAsync(this::release, loop));
     }
 
     /** Returns the key of a stream. It includes the peer's domain, so that no other peer can resume the stream. */
@@ -87,6 +93,25 @@ public final class ReplicatedHandledStanzaCounts {
         }
     }
 
+    /**
+     * Records the count of a closed connection once its stanzas are safe. A resumption acknowledges that count, and later
+     * stanzas on another node could overtake one that is still in flight.
+     *
+     * @param whenSafe runs a task on the event loop when the stanzas are safe
+     */
+    void recordFinal(String key, int count, Consumer<Runnable> whenSafe) {
+        CompletableFuture<Void> recorded = new CompletableFuture<>();
+        finalCounts.put(key, recorded);
+        recorded.thenRun(() -> finalCounts.remove(key, recorded));
+        whenSafe.accept(() -> {
+            record(key, count);
+            recorded.complete(null);
+        });
+        if (!recorded.isDone() && !loop.isShuttingDown()) {
+            loop.schedule(() -> recorded.complete(null), FINAL_COUNT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
     void attach(String key, ServerSession session) {
         live.put(key, session);
     }
@@ -100,7 +125,7 @@ public final class ReplicatedHandledStanzaCounts {
      * previous connection, and completes with the highest handled count that any of them reports.
      */
     CompletionStage<Optional<Integer>> claim(String key) {
-        CompletionStage<Optional<Integer>> highest = CompletableFuture.completedFuture(decode(release(key)));
+        CompletionStage<Optional<Integer>> highest = release(key).thenApply(ReplicatedHandledStanzaCounts::decode);
         for (ClusterStatus.Peer peer : cluster.status().peers()) {
             if (peer.up() && !peer.id().equals(cluster.self())) {
                 CompletableFuture<Optional<Integer>> answer = new CompletableFuture<>();
@@ -118,12 +143,17 @@ public final class ReplicatedHandledStanzaCounts {
         return highest;
     }
 
-    private byte[] release(String key) {
+    private CompletionStage<byte[]> release(String key) {
         ServerSession previous = live.get(key);
         if (previous != null) {
             previous.abort("the stream was resumed on another connection");
         }
-        Integer count = counts.get(key);
+        return finalCounts
+                .getOrDefault(key, CompletableFuture.completedFuture(null))
+                .thenApply(done -> encode(counts.get(key)));
+    }
+
+    private static byte[] encode(@Nullable Integer count) {
         return count == null
                 ? new byte[0]
                 : ByteBuffer.allocate(Integer.BYTES).putInt(count).array();

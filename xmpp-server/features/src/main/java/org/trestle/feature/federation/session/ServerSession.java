@@ -431,7 +431,7 @@ public final class ServerSession implements ServerConnection.Handler, OutboundSt
         if (inbound.isResumable()) {
             services.counts().detach(inbound.sequenceId(), this);
             if (!inbound.isSuperseded()) {
-                services.counts().record(inbound.sequenceId(), inbound.settled());
+                services.counts().recordFinal(inbound.sequenceId(), inbound.received(), inbound::whenSafe);
             }
         }
         String error = connection.peerError();
