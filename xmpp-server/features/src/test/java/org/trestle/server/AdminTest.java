@@ -129,6 +129,7 @@ final class AdminTest {
                         "add-user",
                         "announce",
                         "change-user-password",
+                        "create-account",
                         "delete-motd",
                         "delete-user",
                         "delete-welcome",
@@ -148,6 +149,7 @@ final class AdminTest {
                         "get-registered-users-num",
                         "get-user-lastlogin",
                         "get-user-roster",
+                        "invite",
                         "list",
                         "logout",
                         "reenable-user",
@@ -157,7 +159,7 @@ final class AdminTest {
                 List.copyOf(nodes));
         IqRequester bob = new IqRequester(cluster.node(1).client("bob", "b"));
         assertEquals(
-                List.of("Show My Devices", "Log Out a Device"),
+                List.of("Show My Devices", "Log Out a Device", "Invite a Contact"),
                 bob.get(SERVER, list).children().stream()
                         .map(item -> item.attribute("name"))
                         .toList());

@@ -2,6 +2,7 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.RoomClients.MUC;
 import static org.trestle.server.RoomClients.ROOM;
 import static org.trestle.server.RoomClients.codes;
@@ -11,12 +12,19 @@ import static org.trestle.server.RoomClients.item;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.feature.groups.GroupCommands;
+import org.trestle.feature.groups.GroupStore;
+import org.trestle.feature.groups.GroupSyncTask;
+import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.operations.backup.TestBackup;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.ConsoleCommand;
 
 /** A rollback restores the configuration of persistent rooms and leaves the live state of all rooms unchanged. */
 final class RoomRollbackTest extends RoomFixture {
@@ -57,6 +65,36 @@ final class RoomRollbackTest extends RoomFixture {
         cluster.settleAll();
         bob.expectNothing();
         assertEquals("after 3", bodies(archive(alice, ROOM, "")).get(0));
+    }
+
+    @Test
+    void groupsAndTheirRoomsAreRolledBackAndRestored() throws Exception {
+        setting("persistentroom", "1");
+        TestCluster.Node node = cluster.withReplication().node(0);
+        node.accounts
+                .add("erin@trestle.test", "secret", false)
+                .toCompletableFuture()
+                .get();
+        try (GroupSyncTask sync = new GroupSyncTask(
+                node, new SharedRosterSync(node), cluster.timers, task -> new Thread(task).start(), node.registry)) {
+            List<ConsoleCommand<?>> commands = CommandDefinition.bind(
+                    GroupCommands.definitions(), new GroupCommands(node, new ClusterWideSettingsStore(tables()), sync));
+            TestConsole.run(commands, "group add Team");
+            TestConsole.run(commands, "group member add Team erin@trestle.test");
+            TestConsole.run(commands, "group room add Team " + ROOM);
+            String before = TestConsole.run(commands, "group show Team");
+            assertTrue(before.contains("erin@trestle.test") && before.contains(ROOM + " (owner)"), before);
+            TestBackup backup = new TestBackup(tables());
+            TestConsole.run(commands, "group del Team");
+
+            backup.apply(tables(), true);
+
+            assertEquals(before, TestConsole.run(commands, "group show Team"));
+            LocalTables fresh = new LocalTables(TestCapabilities.TABLES);
+            backup.apply(fresh, false);
+            assertEquals(1, GroupStore.idsOf(fresh, "erin@trestle.test").size());
+            assertEquals(1, fresh.size("of-room.groups"));
+        }
     }
 
     @Test
