@@ -42,11 +42,7 @@ public final class ServerTls {
 
     /** The TLS implementation. */
     public enum Provider {
-        /**
-         * Selects the TLS provider automatically. On Java 25 and later it is the JDK, which can export the keying
-         * material for {@code tls-exporter} channel binding from that version on. On older versions it is BoringSSL,
-         * whose handshakes cost half as much as the JDK's. If BoringSSL does not load, the JDK is used.
-         */
+        /** Uses BoringSSL, whose handshakes cost half as much as the JDK's, or the JDK if its library does not load. */
         AUTO,
         /** Uses BoringSSL, and fails if its library does not load. */
         OPENSSL,
@@ -64,8 +60,7 @@ public final class ServerTls {
                 throw new SSLException(
                         "the BoringSSL library cannot be loaded on this host", OpenSsl.unavailabilityCause());
             }
-            boolean wanted = this == OPENSSL || (this == AUTO && !TlsExporter.available());
-            return wanted && OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK;
+            return this != JDK && OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK;
         }
     }
 

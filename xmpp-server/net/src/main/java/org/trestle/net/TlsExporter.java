@@ -46,11 +46,6 @@ public final class TlsExporter {
 
     private TlsExporter() {}
 
-    /** Whether this Java version has the export method. */
-    static boolean available() {
-        return EXPORT != null;
-    }
-
     /**
      * Returns whether the session can export keying material. TLS 1.2 is excluded, because its channel binding requires
      * the extended master secret (RFC 9266), and the session does not reveal whether that extension was negotiated.
