@@ -60,7 +60,8 @@ final class MigratedSessionStateCache {
         });
     }
 
-    private void fetched(String move, int bytes) {
+    /** Records that a state has been sent, after which it may be evicted. */
+    void fetched(String move, int bytes) {
         synchronized (lock) {
             if (entries.containsKey(move) && fetchedOldestFirst.putIfAbsent(move, bytes) == null) {
                 fetchedBytes += bytes;

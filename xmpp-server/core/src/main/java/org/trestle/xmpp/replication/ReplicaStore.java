@@ -295,6 +295,10 @@ final class ReplicaStore implements SessionReplicas {
         return handovers.fetch(moveId, moveId.contains(MOVE_ID_SEPARATOR));
     }
 
+    MigratedSessionStateCache handovers() {
+        return handovers;
+    }
+
     /**
      * Returns the future for the encoded state of a session that is moving away from this node. A future is used
      * because the new node may ask for the state before this node has applied the move's log entry.

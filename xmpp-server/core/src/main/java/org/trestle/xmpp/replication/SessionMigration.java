@@ -285,7 +285,7 @@ final class SessionMigration implements RemoteResumption {
             now.arrived.complete(after);
             sessions.register(now.session);
             sessions.sessionContext().failover().releaseBuffered(after);
-            fallback.guard(before, replicator.fetch(before.node(), after.session()))
+            fallback.guard(before, replicator.fetch(before))
                     .whenComplete((replica, failed) -> {
                         if (failed != null) {
                             now.replica.completeExceptionally(failed);

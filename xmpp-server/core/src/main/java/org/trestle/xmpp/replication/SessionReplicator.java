@@ -1,5 +1,6 @@
 package org.trestle.xmpp.replication;
 
+import org.trestle.cluster.api.Binding;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
@@ -64,6 +65,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     private final FailoverRouting router;
     private final Timers timers;
     private final ReplicaStore store;
+    private final ReplicaFetchBatcher batches;
     private final ReplicationBarrier barrier;
     private final Map<EventLoop, ReplicationBatcher> byLoop = new ConcurrentHashMap<>();
     private final AtomicBoolean resyncScheduled = new AtomicBoolean();
@@ -95,6 +97,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
                 new ReplicaStore(cluster, endpoints, fromLog, router, timers, limits, memory.replicas(), priorities);
         this.barrier = new ReplicationBarrier(
                 onComplete -> onAllLoops(ReplicationBatcher::whenAllPeersAcknowledge, onComplete));
+        this.batches = new ReplicaFetchBatcher(cluster.rpc(), store.handovers());
         store.scheduleCleanup();
         subscriptions = List.of(cluster.standbys().onStandbyChange(this::onStandbyChanged), store::close);
 
@@ -366,10 +369,19 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
      * Fetches the state of a session from the node that hosted it, or held its replica, before it moved here. It must
      * be called while the log entry of that move is being applied.
      */
-    CompletionStage<SessionReplica> fetch(NodeId node, String session) {
-        String move = store.moveId(session);
-        CompletionStage<byte[]> answer =
-                node.equals(cluster.self()) ? store.handoverState(move) : fetchWithRetries(node, move, timers.nanos());
+    CompletionStage<SessionReplica> fetch(Binding before) {
+        NodeId node = before.node();
+        String move = store.moveId(before.session());
+        long since = timers.nanos();
+        CompletionStage<byte[]> answer;
+        if (node.equals(cluster.self())) {
+            answer = store.handoverState(move);
+        } else if (before.waiting() && cluster.level() >= Cluster.LEVEL_VERIFIED_DATA) {
+            // Only replicas are fetched in batches. A live session may take long to hand over, and would delay the others.
+            answer = batches.fetch(node, move).exceptionallyCompose(omitted -> fetchWithRetries(node, move, since));
+        } else {
+            answer = fetchWithRetries(node, move, since);
+        }
         return answer.thenApply(bytes -> SessionReplica.readHandover(Unpooled.wrappedBuffer(bytes)));
     }
 
