@@ -111,6 +111,7 @@ final class AdminInterfaceWiring {
                 runtime.loops,
                 services.xmppSettings.buffers(),
                 services.keys.keys(),
+                services.tickets,
                 runtime.metrics,
                 monitoring.scraper,
                 cluster::serving,

@@ -9,6 +9,7 @@ import org.trestle.admin.certificates.NodeCertificates;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.admin.web.pages.BrowserFailoverHosts;
+import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.TlsCredential;
@@ -19,6 +20,7 @@ import org.trestle.feature.turn.TurnMeters;
 import org.trestle.feature.turn.TurnService;
 import org.trestle.feature.turn.external.ExternalTurnServerStore;
 import org.trestle.net.ServerIdentity;
+import org.trestle.net.TlsTicketKeys;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.admission.HandshakeLimits;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
@@ -32,6 +34,7 @@ import org.trestle.operations.sessions.LoginJournal;
 import org.trestle.operations.sessions.SessionQuery;
 import org.trestle.operations.sessions.UnresponsiveNodeSessionLister;
 import org.trestle.operations.xmpp.LoginMechanisms;
+import org.trestle.operations.xmpp.TlsTicketKeyExchange;
 import org.trestle.operations.xmpp.XmppServerReconfigurer;
 import org.trestle.operations.xmpp.XmppService;
 import org.trestle.operations.xmpp.XmppSettingsFactory;
@@ -59,6 +62,7 @@ final class XmppAndTurnWiring {
     final ExternalTrafficTracker outsideTraffic;
     final ExternalTurnServerStore externalRelays;
     final XmppSettingsFactory xmppSettings;
+    final TlsTicketKeys tickets;
     final ConcurrentHandshakeLimiter gate;
 
     final XmppService service;
@@ -141,6 +145,10 @@ final class XmppAndTurnWiring {
                 edges.relays(relays, externalRelays).withFiles(hooks.fileTransfer()),
                 outsideTraffic.observing(journal),
                 ConnectionResourceBudgets.ofNode(runtime.metrics));
+        tickets = new TlsTicketKeys(timers::nanos);
+        xmppSettings.shareTickets(tickets, keys::presentedCertificates);
+        keys.onReload(tickets::refresh);
+        started.add("TLS ticket keys", new TlsTicketKeyExchange(cluster, tickets, timers));
         ServiceAccountIpAddressStore infrastructure = new ServiceAccountIpAddressStore(cluster.tables());
         started.add("reserved addresses", infrastructure);
         List<IpNetwork> reserved = options.xmpp().limits().reservedNetworks();
@@ -150,6 +158,11 @@ final class XmppAndTurnWiring {
                         peer -> !reserved.isEmpty() && reserved.stream().anyMatch(network -> network.contains(peer))),
                 timers::nanos,
                 runtime.metrics);
+        started.add("slow start", cluster.onServing(serving -> {
+            if (serving) {
+                gate.startSlowly(() -> otherNodesAreUp(cluster.status()));
+            }
+        }));
         service = new XmppService(
                 config,
                 listening -> XmppServer.open(
@@ -186,5 +199,9 @@ final class XmppAndTurnWiring {
                 runtime.metrics);
         acme.addNames(edges.store()::namesWithoutCertificate);
         started.add("ACME client", acme);
+    }
+
+    private static boolean otherNodesAreUp(ClusterStatus status) {
+        return status.voters() > 1 && status.votersUp() == status.voters();
     }
 }

@@ -32,6 +32,11 @@ public final class PortTlsContextSupplier implements Supplier<SslContext> {
         }
     }
 
+    /** Returns the context of the configured provider, even while the fallback is in use. */
+    public SslContext preferred() {
+        return preferred;
+    }
+
     /** Returns the context for a new connection. Two threads may race to create the JDK context, which is harmless. */
     @Override
     public SslContext get() {

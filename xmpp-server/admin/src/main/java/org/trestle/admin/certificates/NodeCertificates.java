@@ -4,12 +4,14 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -133,6 +135,17 @@ public final class NodeCertificates {
                     .forEach(objection -> found.add(describe(domain, presented, objection)));
         }
         return found;
+    }
+
+    /** Returns a text that is equal on nodes that present the same certificate for each served domain. Thread-safe. */
+    public String presentedCertificates() {
+        // A signature covers the whole certificate.
+        return served().stream()
+                .sorted()
+                .map(domain -> domain + "="
+                        + HexFormat.of()
+                                .formatHex(keys.forHost(domain).certificate().getSignature()))
+                .collect(Collectors.joining(" "));
     }
 
     private static String describe(String domain, ServerIdentity presented, String objection) {

@@ -81,7 +81,8 @@ public final class InMemoryMembers implements Timers {
 
         @Override
         public ListenerRegistration onServing(Consumer<Boolean> listener) {
-            throw new UnsupportedOperationException();
+            listener.accept(up);
+            return () -> {};
         }
 
         @Override

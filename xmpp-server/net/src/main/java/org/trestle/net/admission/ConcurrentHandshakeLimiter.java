@@ -18,6 +18,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -84,6 +85,7 @@ public final class ConcurrentHandshakeLimiter {
      */
     private int starting;
 
+    private @Nullable SlowStart slowStart;
     private int queued;
     private int rotation;
     private boolean sweeping;
@@ -129,6 +131,19 @@ public final class ConcurrentHandshakeLimiter {
      */
     public void observe(Consumer<ConnectionPeer> listener) {
         observer = listener;
+    }
+
+    /**
+     * Begins the {@link SlowStart} of this node. Only the first call has an effect.
+     *
+     * @param othersCanServe whether refused clients can use other nodes, without which there is no limit; must not block
+     */
+    public void startSlowly(BooleanSupplier othersCanServe) {
+        synchronized (lock) {
+            if (slowStart == null) {
+                slowStart = new SlowStart(nanos.getAsLong(), limits.initialLogins(), othersCanServe);
+            }
+        }
     }
 
     public boolean isReserved(ConnectionPeer peer) {
@@ -230,7 +245,10 @@ public final class ConcurrentHandshakeLimiter {
 
     private boolean hasSlot(long now) {
         expireLeases(now);
-        return starting < limits.perTurn() && leased.size() + working < limits.slots();
+        int inProgress = leased.size() + working;
+        return starting < limits.perTurn()
+                && inProgress < limits.slots()
+                && (slowStart == null || slowStart.allows(now, inProgress));
     }
 
     private void expireLeases(long now) {
@@ -285,6 +303,9 @@ public final class ConcurrentHandshakeLimiter {
         synchronized (lock) {
             long now = nanos.getAsLong();
             lease.loginCompleted(now, now - handshake.since);
+            if (slowStart != null) {
+                slowStart.loginCompleted();
+            }
         }
         finish(handshake);
     }

@@ -29,6 +29,11 @@ public record HandshakeLimits(int slots, int perTurn, int queued, int pending) {
         }
     }
 
+    /** Returns how many logins a node admits at once when its {@link SlowStart} begins, which is 64 per processor. */
+    int initialLogins() {
+        return 16 * perTurn;
+    }
+
     /** Derives the limits from the processors and the memory of this JVM. */
     public static HandshakeLimits ofThisNode() {
         int processors = Math.max(2, Runtime.getRuntime().availableProcessors());

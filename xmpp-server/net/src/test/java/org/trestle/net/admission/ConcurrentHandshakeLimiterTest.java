@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.net.peer.ConnectionPeer;
@@ -58,6 +59,39 @@ final class ConcurrentHandshakeLimiterTest {
                 .tag(ResourceBudget.TAG, budget)
                 .counter()
                 .count();
+    }
+
+    /** Completes logins until one has to wait, and returns their number, which is at most 100. */
+    private int completeLogins(ConcurrentHandshakeLimiter gate) {
+        for (int completed = 0; completed < 100; completed++) {
+            LoginHandshakePermit login = begin(gate, 1);
+            if (!state(login).equals("admitted")) {
+                login.finish();
+                return completed;
+            }
+            login.succeed();
+            advance(Duration.ZERO);
+        }
+        return 100;
+    }
+
+    @Test
+    void aStartedNodeTakesOnClientsGraduallyWhileOtherNodesCanServeThem() {
+        ConcurrentHandshakeLimiter gate = gate(4, 1, 2, 100);
+        AtomicBoolean othersCanServe = new AtomicBoolean(true);
+        gate.startSlowly(othersCanServe::get);
+        assertEquals(16, completeLogins(gate));
+        advance(SlowStart.DOUBLING_INTERVAL.multipliedBy(2));
+        assertEquals(48, completeLogins(gate));
+
+        othersCanServe.set(false);
+        assertEquals(100, completeLogins(gate));
+        othersCanServe.set(true);
+        assertEquals(0, completeLogins(gate));
+
+        advance(SlowStart.DURATION);
+        gate.startSlowly(othersCanServe::get);
+        assertEquals(100, completeLogins(gate));
     }
 
     @Test

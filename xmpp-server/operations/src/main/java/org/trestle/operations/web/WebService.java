@@ -29,6 +29,7 @@ import org.trestle.feature.turn.ClusterRelayRegistry;
 import org.trestle.net.PortTlsContextSupplier;
 import org.trestle.net.ServerTls;
 import org.trestle.net.SniKeyManager;
+import org.trestle.net.TlsTicketKeys;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.http.CorsRoute;
@@ -84,6 +85,7 @@ public final class WebService {
             EventLoopGroup loops,
             ConnectionResourceBudgets buffers,
             SniKeyManager keys,
+            TlsTicketKeys tickets,
             MeterRegistry metrics,
             MetricsScraper scraper,
             BooleanSupplier serving,
@@ -175,7 +177,10 @@ public final class WebService {
             return new PortTlsContextSupplier(
                     keys,
                     dependencies.config().tlsProvider(),
-                    provider -> ServerTls.context(keys, List.of(), provider, HttpServer.ALPN));
+                    // HTTPS has neither client certificates nor channel binding, so a ticket is valid on every node.
+                    provider -> dependencies
+                            .tickets()
+                            .install(ServerTls.context(keys, List.of(), provider, HttpServer.ALPN), () -> "https"));
         } catch (SSLException unusable) {
             throw new ConsoleException(
                     "cannot initialize TLS: " + unusable.getMessage() + " (trestle.tls.provider)", unusable);

@@ -5,7 +5,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -13,6 +15,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.feature.federation.FederationSettings;
 import org.trestle.net.PortTlsContextSupplier;
 import org.trestle.net.SniKeyManager;
+import org.trestle.net.TlsTicketKeys;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.protocol.xml.XmlLimits;
@@ -39,6 +42,7 @@ public final class XmppSettingsFactory {
     private final ExtDiscoServiceProvider services;
     private final LoginListener logins;
     private final ConnectionResourceBudgets buffers;
+    private final boolean acceptsClientCertificates;
     private final PortTlsContextSupplier clients;
     private final PortTlsContextSupplier components;
     private volatile Function<ListenAddresses, @Nullable FederationSettings> federation = listening -> null;
@@ -63,6 +67,7 @@ public final class XmppSettingsFactory {
         this.services = services;
         this.logins = logins;
         this.buffers = buffers;
+        this.acceptsClientCertificates = !authorities.isEmpty();
         try {
             this.clients = new PortTlsContextSupplier(
                     keys, node.tlsProvider(), provider -> XmppTls.forClients(keys, authorities, provider));
@@ -73,6 +78,18 @@ public final class XmppSettingsFactory {
             throw new ConsoleException(
                     "cannot initialize TLS: " + unusable.getMessage() + " (trestle.tls.provider)", unusable);
         }
+    }
+
+    /**
+     * Lets clients resume their TLS sessions on the nodes that present the same certificates. On a resumed connection, a client
+     * computes the channel binding {@code tls-server-end-point} from the certificate of its first connection. Tickets stay on this
+     * node if clients may authenticate with certificates, because a ticket then stands for the client's private key.
+     *
+     * @param certificates identifies the certificates that this node presents for its domains
+     */
+    public void shareTickets(TlsTicketKeys tickets, Supplier<String> certificates) {
+        String audience = acceptsClientCertificates ? UUID.randomUUID().toString() : XmppTls.ALPN_CLIENT;
+        tickets.install(clients.preferred(), () -> audience + " " + certificates.get());
     }
 
     /** Returns the memory limits for network buffers, which XMPP shares with the node's other ports. */
