@@ -7,6 +7,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -57,6 +58,11 @@ public final class ServerProcess {
 
     /** Sends SIGTERM and then SIGKILL to the process and its descendants. Does nothing if it is not running. */
     public void stop() throws IOException {
+        stop(Duration.ofSeconds(END_SECONDS));
+    }
+
+    /** Like {@link #stop()}, with the time that the process gets before SIGKILL. */
+    public void stop(Duration grace) throws IOException {
         Process running = process;
         if (running == null) {
             return;
@@ -65,7 +71,7 @@ public final class ServerProcess {
         List<ProcessHandle> all = Stream.concat(running.descendants(), Stream.of(running.toHandle()))
                 .toList();
         all.forEach(ProcessHandle::destroy);
-        awaitExit(running, TimeUnit.SECONDS.toMillis(END_SECONDS));
+        awaitExit(running, grace.toMillis());
         all.forEach(ProcessHandle::destroyForcibly);
         awaitExit(running, TimeUnit.SECONDS.toMillis(END_SECONDS));
     }

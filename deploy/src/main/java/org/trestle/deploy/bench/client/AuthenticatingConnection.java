@@ -16,12 +16,16 @@ import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** One client connection. It negotiates TLS and SCRAM-SHA-1, and then passes all elements to its listener. */
+/** One client connection. It negotiates TLS and SCRAM-SHA-1 or FAST, and then passes all elements to its listener. */
 final class AuthenticatingConnection extends ChannelInboundHandlerAdapter {
     /** Receives the events of the connection, on the event loop. */
     interface Listener {
         void authenticated();
+
+        /** Returns the request that resumes the client's session, or an empty string if it has none. */
+        String resumeRequest();
 
         void received(String element);
 
@@ -39,11 +43,14 @@ final class AuthenticatingConnection extends ChannelInboundHandlerAdapter {
     }
 
     private static final String FRAMING = "urn:ietf:params:xml:ns:xmpp-framing";
+    private static final String SASL = "urn:ietf:params:xml:ns:xmpp-sasl";
     private static final int MAX_FRAME_BYTES = 1 << 20;
 
     private final LoadGenerator generator;
     private final ClientEndpoint endpoint;
     private final ScramClient scram;
+    private final @Nullable FastCredentials fast;
+    private final int clientNumber;
     private final Listener listener;
     private final ElementFramer framer = new ElementFramer();
     private final Consumer<String> elements = this::handle;
@@ -51,8 +58,17 @@ final class AuthenticatingConnection extends ChannelInboundHandlerAdapter {
     private Step step;
     private String httpResponse = "";
 
+    /** @param fast the client's token, or null if it uses neither SASL2 nor FAST */
     AuthenticatingConnection(
-            LoadGenerator generator, Channel channel, ClientEndpoint endpoint, String user, Listener listener) {
+            LoadGenerator generator,
+            Channel channel,
+            ClientEndpoint endpoint,
+            int clientNumber,
+            String user,
+            @Nullable FastCredentials fast,
+            Listener listener) {
+        this.clientNumber = clientNumber;
+        this.fast = fast;
         this.generator = generator;
         this.channel = channel;
         this.endpoint = endpoint;
@@ -65,7 +81,7 @@ final class AuthenticatingConnection extends ChannelInboundHandlerAdapter {
     void start() {
         channel.pipeline().addLast(this);
         if (endpoint.webSocket()) {
-            channel.pipeline().addFirst(generator.newTlsHandler(channel));
+            channel.pipeline().addFirst(generator.newTlsHandler(channel, endpoint, clientNumber));
             String request = "GET /xmpp-websocket HTTP/1.1\r\nHost: " + endpoint.domain()
                     + "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
                     + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: xmpp\r\n\r\n";
@@ -105,11 +121,16 @@ final class AuthenticatingConnection extends ChannelInboundHandlerAdapter {
 
     private void openStream() {
         String attributes = " version='1.0' to='" + endpoint.domain() + "'";
-        send(
+        write(
                 endpoint.webSocket()
                         ? "<open xmlns='" + FRAMING + "'" + attributes + "/>"
                         : "<?xml version='1.0'?><stream:stream xmlns='jabber:client'"
                                 + " xmlns:stream='http://etherx.jabber.org/streams'" + attributes + ">");
+        if (step == Step.SASL && fast != null && fast.hasToken()) {
+            // A client with a token knows the features, and does not wait for them.
+            write(fast.authenticateWithToken(listener.resumeRequest()));
+        }
+        flush();
     }
 
     @Override
@@ -174,25 +195,45 @@ final class AuthenticatingConnection extends ChannelInboundHandlerAdapter {
         if (element.startsWith("<stream:features") || element.startsWith("<features")) {
             switch (step) {
                 case STARTTLS -> send("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>");
-                case SASL -> send(scram.auth());
+                case SASL -> {
+                    if (fast == null || !fast.hasToken()) {
+                        send(fast == null ? scram.auth() : fast.authenticateWithPassword(scram));
+                    }
+                }
                 default -> {
                     step = Step.AUTHENTICATED;
                     listener.authenticated();
                 }
             }
         } else if (element.startsWith("<proceed")) {
-            channel.pipeline().addFirst(generator.newTlsHandler(channel));
+            channel.pipeline().addFirst(generator.newTlsHandler(channel, endpoint, clientNumber));
             step = Step.SASL;
             openStream();
         } else if (element.startsWith("<challenge")) {
             try {
-                send(scram.response(element));
+                String response = scram.response(element);
+                send(fast == null ? response : response.replace(SASL, FastCredentials.SASL2));
             } catch (IOException failed) {
                 close(failed.toString());
             }
         } else if (element.startsWith("<success")) {
-            step = Step.RESTART;
+            succeeded(element);
+        }
+    }
+
+    private void succeeded(String success) {
+        step = Step.RESTART;
+        if (fast == null) {
             openStream();
+            return;
+        }
+        fast.storeToken(success);
+        int result = Math.max(success.indexOf("<resumed "), success.indexOf("<failed "));
+        if (result >= 0) {
+            step = Step.AUTHENTICATED;
+            listener.received(success.substring(result));
+        } else if (!fast.hasToken()) {
+            generator.fail("the server issued no FAST token: " + XmlTextSearch.excerpt(success));
         }
     }
 

@@ -14,10 +14,12 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.OpenSslContextOption;
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.netty.internal.tcnative.SSL;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -33,7 +35,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
-import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /**
  * Runs the clients of one workload on one event loop. The workload's own thread calls the blocking methods, which throw
@@ -60,6 +61,9 @@ public final class LoadGenerator implements AutoCloseable {
     private final List<ResumableClient> clients = new ArrayList<>();
     private final CompletableFuture<Void> failure = new CompletableFuture<>();
     private final AtomicInteger retries = new AtomicInteger();
+    private final AtomicInteger refusals = new AtomicInteger();
+    private final AtomicInteger resumedHandshakes = new AtomicInteger();
+    private volatile boolean retriesRefusals;
 
     public LoadGenerator() throws IOException {
         tls = SslContextBuilder.forClient()
@@ -76,17 +80,18 @@ public final class LoadGenerator implements AutoCloseable {
      * loopback address, so that the server's default per-address limits apply as they would to real users.
      */
     public List<ResumableClient> login(List<ClientEndpoint> endpoints, int count) throws IOException {
+        return login(endpoints, count, false);
+    }
+
+    /** Logs in clients, which use SASL2 and obtain a token for their next login if {@code fast} is set. */
+    public List<ResumableClient> login(List<ClientEndpoint> endpoints, int count, boolean fast) throws IOException {
         List<ResumableClient> added = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             int number = clients.size() + i;
             int network = number / HOSTS_PER_NETWORK;
             String source = "127." + (1 + network / 256) + "." + network % 256 + "." + (1 + number % HOSTS_PER_NETWORK);
             added.add(new ResumableClient(
-                    this,
-                    endpoints.get(i % endpoints.size()),
-                    new InetSocketAddress(source, 0),
-                    "u" + number % XmppBenchmarkServer.USERS,
-                    "r" + number));
+                    this, endpoints.get(i % endpoints.size()), new InetSocketAddress(source, 0), number, fast));
         }
         clients.addAll(added);
         forEach(count, PARALLEL_LOGINS, i -> added.get(i).connect(), "the logins");
@@ -151,8 +156,19 @@ public final class LoadGenerator implements AutoCloseable {
 
     /** Ends all sessions and waits for the server, so that they do not burden the next workload. */
     public void endSessions() throws IOException {
-        run(() -> clients.forEach(ResumableClient::endSession));
-        awaitCondition(() -> clients.stream().noneMatch(ResumableClient::isConnected), "the end of the sessions");
+        endSessionsFrom(0);
+    }
+
+    /** Returns the number of clients that have logged in so far. */
+    public int clientCount() {
+        return clients.size();
+    }
+
+    /** Ends the sessions of all clients except the {@code first} ones. */
+    public void endSessionsFrom(int first) throws IOException {
+        List<ResumableClient> ending = clients.subList(first, clients.size());
+        run(() -> ending.forEach(ResumableClient::endSession));
+        awaitCondition(() -> ending.stream().noneMatch(ResumableClient::isConnected), "the end of the sessions");
     }
 
     /** Lets the load run for a time. */
@@ -189,6 +205,27 @@ public final class LoadGenerator implements AutoCloseable {
         return retries.get();
     }
 
+    /** Sets whether a temporary refusal of a stanza is counted and retried, instead of failing the measurement. */
+    public void retryRefusedStanzas(boolean retry) {
+        retriesRefusals = retry;
+    }
+
+    /** Returns how many stanzas the server has refused temporarily. */
+    public int refusals() {
+        return refusals.get();
+    }
+
+    /** Counts a refused stanza, and returns whether the client may retry it. */
+    boolean countRefusal() {
+        refusals.incrementAndGet();
+        return retriesRefusals;
+    }
+
+    /** Returns how many TLS handshakes have resumed an earlier TLS session. */
+    public int resumedHandshakes() {
+        return resumedHandshakes.get();
+    }
+
     void countRetry() {
         retries.incrementAndGet();
     }
@@ -206,8 +243,19 @@ public final class LoadGenerator implements AutoCloseable {
                 .connect(server, source);
     }
 
-    SslHandler newTlsHandler(Channel channel) {
-        SslHandler handler = tls.newHandler(channel.alloc());
+    /**
+     * Creates the TLS handler of a client. Netty caches session tickets by host and port, so the client's number takes the
+     * place of the port. A client thus offers only a ticket that it has received itself.
+     */
+    SslHandler newTlsHandler(Channel channel, ClientEndpoint endpoint, int clientNumber) {
+        SslHandler handler = tls.newHandler(channel.alloc(), endpoint.domain(), 1 + clientNumber);
+        handler.handshakeFuture().addListener(handshake -> {
+            if (handshake.isSuccess()
+                    && handler.engine() instanceof ReferenceCountedOpenSslEngine engine
+                    && SSL.isSessionReused(engine.sslPointer())) {
+                resumedHandshakes.incrementAndGet();
+            }
+        });
         handler.setHandshakeTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         return handler;
     }

@@ -22,6 +22,8 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
     private static final int MAX_ATTEMPTS = 100;
 
     private final LoadGenerator generator;
+    private final int number;
+    private final @Nullable FastCredentials fast;
     private final String user;
     private final String resource;
     private final InetSocketAddress source;
@@ -36,18 +38,21 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
     private Consumer<String> handler = stanza -> {};
     private boolean disconnectExpected;
     private String resumptionId = "";
+    private String lastStanza = "";
     private int attempts;
     private long sent;
     private long acknowledged;
     private long handled;
 
     ResumableClient(
-            LoadGenerator generator, ClientEndpoint endpoint, InetSocketAddress source, String user, String resource) {
+            LoadGenerator generator, ClientEndpoint endpoint, InetSocketAddress source, int number, boolean usesFast) {
+        this.number = number;
         this.generator = generator;
         this.endpoint = endpoint;
         this.source = source;
-        this.user = user;
-        this.resource = resource;
+        this.user = "u" + number % endpoint.users();
+        this.resource = "r" + number;
+        this.fast = usesFast ? new FastCredentials(user) : null;
     }
 
     public String bareJid() {
@@ -65,6 +70,11 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
 
     /** Sends a stanza, which must declare the namespace {@code jabber:client}. */
     public void send(String stanza) {
+        lastStanza = stanza;
+        transmit(stanza);
+    }
+
+    private void transmit(String stanza) {
         AuthenticatingConnection current = Objects.requireNonNull(connection, "the client is not connected");
         sent++;
         current.write(stanza);
@@ -115,7 +125,8 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
         ChannelFuture opened = generator.connect(endpoint.address(), source);
         opened.addListener(done -> {
             if (done.isSuccess()) {
-                connection = new AuthenticatingConnection(generator, opened.channel(), endpoint, user, this);
+                connection =
+                        new AuthenticatingConnection(generator, opened.channel(), endpoint, number, user, fast, this);
                 connection.start();
             } else {
                 closed(String.valueOf(done.cause()));
@@ -129,7 +140,12 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
                 resumptionId.isEmpty()
                         ? "<iq xmlns='jabber:client' type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'>"
                                 + "<resource>" + resource + "</resource></bind></iq>"
-                        : "<resume " + SM + " h='" + handled + "' previd='" + resumptionId + "'/>");
+                        : resumeRequest());
+    }
+
+    @Override
+    public String resumeRequest() {
+        return resumptionId.isEmpty() ? "" : "<resume " + SM + " h='" + handled + "' previd='" + resumptionId + "'/>";
     }
 
     @Override
@@ -143,12 +159,26 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
         } else {
             handled++;
             if (XmlTextSearch.attribute(element, "type").equals("error")) {
-                generator.fail(jid() + " received an error: " + XmlTextSearch.excerpt(element));
+                refused(element);
             } else if (element.contains("urn:xmpp:ping") && element.startsWith("<iq")) {
-                send("<iq xmlns='jabber:client' type='result' id='" + XmlTextSearch.attribute(element, "id") + "'/>");
+                transmit("<iq xmlns='jabber:client' type='result' id='" + XmlTextSearch.attribute(element, "id")
+                        + "'/>");
             } else {
                 handler.accept(element);
             }
+        }
+    }
+
+    /** Retries the last stanza if the refusal is temporary and the workload counts refusals. */
+    private void refused(String error) {
+        int details = error.indexOf("<error ");
+        boolean temporary = details >= 0
+                && XmlTextSearch.attribute(error.substring(details), "type").equals("wait");
+        if (temporary && generator.countRefusal()) {
+            String stanza = lastStanza;
+            generator.schedule(() -> transmit(stanza), TimeUnit.MILLISECONDS.toNanos(MAX_RETRY_MILLIS));
+        } else {
+            generator.fail(jid() + " received an error: " + XmlTextSearch.excerpt(error));
         }
     }
 

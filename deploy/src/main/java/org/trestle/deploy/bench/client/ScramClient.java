@@ -26,8 +26,12 @@ public final class ScramClient {
     }
 
     public String auth() {
-        return "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='SCRAM-SHA-1'>" + base64("n,," + first)
+        return "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='SCRAM-SHA-1'>" + initialResponse()
                 + "</auth>";
+    }
+
+    String initialResponse() {
+        return base64("n,," + first);
     }
 
     /**

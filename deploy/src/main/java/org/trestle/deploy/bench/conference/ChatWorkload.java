@@ -10,8 +10,8 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 /** Direct messages between TLS clients, each of which has at most one message in flight. */
 final class ChatWorkload extends LoadLevelSweepWorkload {
 
-    ChatWorkload(ConferenceOptions options, double fsyncMillis) {
-        super(options, fsyncMillis, options.chatClients(), options.chatWarmUpSeconds(), "clients");
+    ChatWorkload(ConferenceOptions options) {
+        super(options, options.chatClients(), options.chatWarmUpSeconds());
     }
 
     @Override

@@ -12,6 +12,7 @@ import org.trestle.deploy.bench.HostDescription;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.server.EjabberdCluster;
 import org.trestle.deploy.bench.server.EjabberdServer;
 import org.trestle.deploy.bench.server.ProsodyServer;
 import org.trestle.deploy.bench.server.ServerSettings;
@@ -25,14 +26,15 @@ public final class ConferenceBench {
             Message archives were {archives} on all servers. Trestle's figures are sums over its nodes. Each traffic figure \
             covers {seconds} s, and Trestle warmed up for {warm-up} s before the meetings and {chat-warm-up} s before the chat. \
             One fsync took {fsync} ms.""", """
-              --servers LIST     servers, separated by commas: trestle, prosody, ejabberd (default all)
-              --only LIST        workloads: meetings, chat, storm, scale, and growth, which repeats the selected
-                                 meetings and chat on Trestle with ten times the rooms and clients (default all)
-              --archives         archive the messages of accounts and rooms on all servers, as Trestle does by default
+              --servers LIST     servers, separated by commas: trestle, prosody, ejabberd, ejabberd-cluster (default all)
+              --only LIST        workloads: meetings, chat, rooms, storm, fast-storm, scale, and growth, which repeats the
+                                 selected meetings and chat on Trestle with ten times the rooms and clients (default all)
+              --no-archives      archive no messages; --archives, the default, archives them on all servers
               --baseline DIR     also measure three nodes of the distribution in DIR, such as an earlier release
               --baseline-name N  the heading of that column (default Baseline)
               --seconds N        duration of each measurement (default 30)
-              --warm-up N        Trestle's warm-up in seconds; at least 120 also measures the second minute (default 240)
+              --warm-up N        Trestle's warm-up in seconds; at least 120 also measures the first two minutes (default 240)
+              --minute N         the length of those minutes in seconds, for trials (default 60)
               --meetings N       rooms of five participants (default 200)
               --chat-clients N   clients that chat (default 1000)
               --storm-sessions N sessions whose node is killed (default 10000)
@@ -50,9 +52,7 @@ public final class ConferenceBench {
 
     public static ComparisonBenchmark.Measurement plan(Path distribution, Path scratch, BenchmarkArguments arguments) {
         ConferenceOptions options = ConferenceOptions.parse(arguments);
-        ServerSettings settings = options.archives()
-                ? new ServerSettings(false, ServerSettings.Archives.DEFAULT_STORE, 0)
-                : ServerSettings.WITHOUT_ARCHIVES;
+        ServerSettings settings = options.archives() ? ServerSettings.WITH_ARCHIVES : ServerSettings.WITHOUT_ARCHIVES;
         List<XmppBenchmarkServer> servers = new ArrayList<>();
         String baseline = arguments.text("--baseline", "");
         String baselineName = arguments.text("--baseline-name", "Baseline");
@@ -60,13 +60,14 @@ public final class ConferenceBench {
             servers.add(new TrestleXmppServer(
                     baselineName, Path.of(baseline).toAbsolutePath(), scratch.resolve("baseline"), 3, true, settings));
         }
-        for (String name : arguments.choices("--servers", "trestle", "prosody", "ejabberd")) {
+        for (String name : arguments.choices("--servers", "trestle", "prosody", "ejabberd", "ejabberd-cluster")) {
             Path directory = scratch.resolve(name);
             servers.add(
                     switch (name) {
                         case "trestle" -> new TrestleXmppServer(distribution, directory, 3, settings);
                         case "prosody" -> new ProsodyServer(directory, settings);
-                        default -> new EjabberdServer(directory, settings);
+                        case "ejabberd" -> new EjabberdServer(directory, settings);
+                        default -> new EjabberdCluster(directory, settings);
                     });
         }
         return () -> measure(servers, options, HostDescription.fsyncMillis(scratch));
@@ -76,14 +77,20 @@ public final class ConferenceBench {
             throws IOException {
         List<Workload<XmppBenchmarkServer>> workloads = new ArrayList<>();
         if (options.runs("meetings")) {
-            workloads.add(new MeetingsWorkload(options, fsyncMillis));
+            workloads.add(new MeetingsWorkload(options));
         }
         if (options.runs("chat")) {
-            workloads.add(new ChatWorkload(options, fsyncMillis));
+            workloads.add(new ChatWorkload(options));
+        }
+        if (options.runs("rooms")) {
+            workloads.add(new RoomCreationWorkload(options.meetings() * SimulatedMeeting.PARTICIPANTS));
         }
         // The reconnect storm kills one of the three nodes, so any workload added after it must start a new server.
         if (options.runs("storm")) {
-            workloads.add(new ReconnectStormWorkload(options.stormSessions()));
+            workloads.add(new ReconnectStormWorkload(options.stormSessions(), false));
+        }
+        if (options.runs("fast-storm")) {
+            workloads.add(new ReconnectStormWorkload(options.stormSessions(), true));
         }
         if (options.runs("scale")) {
             workloads.add(

@@ -11,6 +11,7 @@ record ConferenceOptions(
         boolean archives,
         int seconds,
         int warmUpSeconds,
+        int minuteSeconds,
         int meetings,
         int chatClients,
         int stormSessions,
@@ -27,16 +28,22 @@ record ConferenceOptions(
 
     static ConferenceOptions parse(BenchmarkArguments arguments) {
         return new ConferenceOptions(
-                arguments.choices("--only", "meetings", "chat", "growth", "storm", "scale"),
-                arguments.flag("--archives"),
+                arguments.choices("--only", "meetings", "chat", "growth", "rooms", "storm", "fast-storm", "scale"),
+                archives(arguments),
                 arguments.number("--seconds", 30, 1),
                 arguments.number("--warm-up", 240, 0),
+                arguments.number("--minute", 60, 1),
                 arguments.number("--meetings", 200, 1),
                 arguments.number("--chat-clients", 1000, 2),
                 arguments.number("--storm-sessions", 10_000, 1),
                 arguments.number("--idle-clients", possibleClients(), 10),
                 arguments.number("--rooms", 20_000, 0),
                 arguments.choices("--scale-servers", "trestle", "prosody", "ejabberd"));
+    }
+
+    private static boolean archives(BenchmarkArguments arguments) {
+        boolean requested = arguments.flag("--archives");
+        return !arguments.flag("--no-archives") || requested;
     }
 
     private static int possibleClients() {

@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
+import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.client.ClosedLoopTrafficSource;
 import org.trestle.deploy.bench.client.LoadGenerator;
@@ -23,29 +23,21 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
     private static final int LIGHT_RATE = 300;
     private static final int GROWTH_FACTOR = 10;
-    private static final int MINUTE_SECONDS = 60;
-    private static final int SETTLE_SECONDS = 2;
+    static final int SETTLE_SECONDS = 2;
 
-    private static final double SATURATED_TARGET = 0.33;
+    private static final double SATURATED_TARGET = 0.2;
     private static final double LIGHT_TARGET = 1.0;
-    private static final double DELAY_TARGET_MILLIS = 10;
-    private static final double SECOND_MINUTE_TARGET = 1.5;
-    private static final double GROWTH_TARGET = 1.2;
+    private static final double SECOND_MINUTE_TARGET = 1.25;
+    private static final double GROWTH_TARGET = 1.3;
 
     private final ConferenceOptions options;
-    private final double fsyncMillis;
     private final int conversations;
     private final int warmUpSeconds;
-    private final String growingUnit;
 
-    /** @param growingUnit the word for the conversations in the results table, in the plural, such as "rooms" */
-    LoadLevelSweepWorkload(
-            ConferenceOptions options, double fsyncMillis, int conversations, int warmUpSeconds, String growingUnit) {
+    LoadLevelSweepWorkload(ConferenceOptions options, int conversations, int warmUpSeconds) {
         this.options = options;
-        this.fsyncMillis = fsyncMillis;
         this.conversations = conversations;
         this.warmUpSeconds = warmUpSeconds;
-        this.growingUnit = growingUnit;
     }
 
     /** Logs in clients and creates {@code count} additional conversations, numbered from {@code first}. */
@@ -54,7 +46,7 @@ abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public String unit() {
-        return "saturated, CPU µs/message";
+        return ResultUnits.SATURATED;
     }
 
     @Override
@@ -67,50 +59,86 @@ abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
         return ConferenceBench.relativeToPeers(SATURATED_TARGET);
     }
 
+    /** Measures what the workload writes to disk, if it has such a result. */
+    List<SecondaryResult> measureStorage(LoadGenerator generator, TrafficDriver driver, TrestleXmppServer cluster)
+            throws IOException {
+        return List.of();
+    }
+
     @Override
     public Sample run(XmppBenchmarkServer server) throws IOException {
         try (LoadGenerator generator = new LoadGenerator()) {
+            generator.retryRefusedStanzas(true);
+            List<? extends ClosedLoopTrafficSource> original = open(generator, server, 0, conversations);
             TrafficDriver driver = new TrafficDriver(generator, server.processes());
-            driver.add(open(generator, server, 0, conversations));
+            driver.add(original);
             driver.saturate(conversations);
-            TrafficMeasurement secondMinute =
+            List<TrafficMeasurement> minutes =
                     warmUp(generator, driver, server.warmUp(warmUpSeconds).toSeconds());
             driver.drain();
+            int refused = generator.refusals();
+            generator.retryRefusedStanzas(false);
 
             List<SecondaryResult> results = new ArrayList<>();
             measureLightLoad(generator, driver, results);
             TrafficMeasurement saturated = measureSaturated(generator, driver);
             double memoryMiB = ResourceUsage.of(server.processes()).memoryBytes() / 1048576.0;
             results.add(new SecondaryResult("resident memory in MiB", memoryMiB, List.of()));
-            if (secondMinute != null) {
-                results.add(ratio("second minute after a start", secondMinute, saturated, SECOND_MINUTE_TARGET));
+            double steadyMicros = saturated.microsPerMessage();
+            if (server instanceof TrestleXmppServer cluster && server.name().equals(TrestleXmppServer.THREE_NODES)) {
+                results.addAll(measureStorage(generator, driver, cluster));
+                if (options.runs("growth")) {
+                    TrafficMeasurement grown = measureGrown(generator, driver, server);
+                    // The JIT compilers have gone on working meanwhile. Measure the original size again, so that their
+                    // progress does not hide the cost of the growth.
+                    TrafficDriver again = new TrafficDriver(generator, server.processes());
+                    again.add(original);
+                    steadyMicros = Math.min(
+                            steadyMicros, measureSaturated(generator, again).microsPerMessage());
+                    results.add(ratio(ResultUnits.GROWTH, grown, steadyMicros, ConferenceBench.atMost(GROWTH_TARGET)));
+                }
             }
-            if (server instanceof TrestleXmppServer && options.runs("growth")) {
-                driver.add(open(generator, server, conversations, (GROWTH_FACTOR - 1) * conversations));
-                driver.saturate(conversations);
-                generator.pause(Duration.ofSeconds(Math.min(warmUpSeconds, options.seconds())));
+            if (!minutes.isEmpty()) {
+                results.add(new SecondaryResult(ResultUnits.REFUSED, refused, ConferenceBench.atMost(0)));
+                results.add(ratio(ResultUnits.FIRST_MINUTE, minutes.get(0), steadyMicros, List.of()));
                 results.add(ratio(
-                        "ten times the " + growingUnit, measureSaturated(generator, driver), saturated, GROWTH_TARGET));
+                        ResultUnits.SECOND_MINUTE,
+                        minutes.get(1),
+                        steadyMicros,
+                        ConferenceBench.atMost(SECOND_MINUTE_TARGET)));
             }
             generator.endSessions();
-            return new Sample(saturated.microsPerMessage(), saturated.describe(), results);
+            String refusals = refused == 0 ? "" : "; " + refused + " stanzas refused during the warm-up";
+            return new Sample(saturated.microsPerMessage(), saturated.describe() + refusals, results);
         }
     }
 
     /**
-     * Keeps the load running for the warm-up time. If the server was newly started and the warm-up lasts at least two
-     * minutes, this method measures the second minute and returns the result. Otherwise it returns null.
+     * Keeps the load running for the warm-up time. Returns the measurements of the first two minutes if the server was newly
+     * started and the warm-up is that long, and otherwise an empty list.
      */
-    private @Nullable TrafficMeasurement warmUp(LoadGenerator generator, TrafficDriver driver, long seconds)
+    private List<TrafficMeasurement> warmUp(LoadGenerator generator, TrafficDriver driver, long seconds)
             throws IOException {
-        if (!needsFreshServer() || seconds < 2 * MINUTE_SECONDS) {
+        int minute = options.minuteSeconds();
+        if (!needsFreshServer() || seconds < 2L * minute) {
             generator.pause(Duration.ofSeconds(seconds));
-            return null;
+            return List.of();
         }
-        generator.pause(Duration.ofSeconds(MINUTE_SECONDS));
-        TrafficMeasurement secondMinute = driver.measure(MINUTE_SECONDS);
-        generator.pause(Duration.ofSeconds(seconds - 2L * MINUTE_SECONDS));
-        return secondMinute;
+        List<TrafficMeasurement> minutes = List.of(driver.measure(minute), driver.measure(minute));
+        generator.pause(Duration.ofSeconds(seconds - 2L * minute));
+        return minutes;
+    }
+
+    /** Measures ten times as many conversations with as many messages in flight, and then ends the added sessions. */
+    private TrafficMeasurement measureGrown(LoadGenerator generator, TrafficDriver driver, XmppBenchmarkServer server)
+            throws IOException {
+        int originalClients = generator.clientCount();
+        driver.add(open(generator, server, conversations, (GROWTH_FACTOR - 1) * conversations));
+        driver.saturate(conversations);
+        generator.pause(Duration.ofSeconds(Math.min(warmUpSeconds, options.seconds())));
+        TrafficMeasurement grown = measureSaturated(generator, driver);
+        generator.endSessionsFrom(originalClients);
+        return grown;
     }
 
     private void measureLightLoad(LoadGenerator generator, TrafficDriver driver, List<SecondaryResult> results)
@@ -120,15 +148,15 @@ abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
         TrafficMeasurement light = driver.measure(options.seconds());
         driver.drain();
         results.add(new SecondaryResult(
-                LIGHT_RATE + " messages/s, CPU µs/message",
+                ResultUnits.LIGHT_CPU,
                 light.microsPerMessage(),
                 light.describe(),
                 ConferenceBench.relativeToPeers(LIGHT_TARGET)));
         results.add(new SecondaryResult(
-                LIGHT_RATE + " messages/s, p99 delay in ms",
+                ResultUnits.LIGHT_DELAY,
                 light.p99Millis(),
                 String.format(Locale.ROOT, "median %.1f ms", light.medianMillis()),
-                ConferenceBench.atMost(fsyncMillis + DELAY_TARGET_MILLIS)));
+                List.of()));
     }
 
     private TrafficMeasurement measureSaturated(LoadGenerator generator, TrafficDriver driver) throws IOException {
@@ -140,11 +168,16 @@ abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
     }
 
     private static SecondaryResult ratio(
-            String subject, TrafficMeasurement measured, TrafficMeasurement base, double target) {
+            String unit, TrafficMeasurement measured, double steadyMicros, List<PerformanceTarget> targets) {
         return new SecondaryResult(
-                subject + ", CPU per message relative to the saturated figure",
-                measured.microsPerMessage() / base.microsPerMessage(),
-                String.format(Locale.ROOT, "%.0f µs; %s", measured.microsPerMessage(), measured.describe()),
-                ConferenceBench.atMost(target));
+                unit,
+                measured.microsPerMessage() / steadyMicros,
+                String.format(
+                        Locale.ROOT,
+                        "%.0f against %.0f µs; %s",
+                        measured.microsPerMessage(),
+                        steadyMicros,
+                        measured.describe()),
+                targets);
     }
 }

@@ -1,23 +1,34 @@
 package org.trestle.deploy.bench.conference;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.trestle.deploy.bench.ResourceUsage;
+import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.client.ClientEndpoint;
 import org.trestle.deploy.bench.client.FocusComponent;
 import org.trestle.deploy.bench.client.LoadGenerator;
 import org.trestle.deploy.bench.client.ResumableClient;
+import org.trestle.deploy.bench.client.TrafficDriver;
+import org.trestle.deploy.bench.client.TrafficMeasurement;
+import org.trestle.deploy.bench.server.ServerSettings;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** Many small meetings over WebSocket, whose participants are spread over the nodes. */
 final class MeetingsWorkload extends LoadLevelSweepWorkload {
     private static final int PARALLEL_OPENINGS = 100;
+    private static final int MAX_WRITTEN_BYTES = 1000;
 
+    private final int seconds;
     private String focus = "";
+    private List<SimulatedMeeting> firstMeetings = List.of();
 
-    MeetingsWorkload(ConferenceOptions options, double fsyncMillis) {
-        super(options, fsyncMillis, options.meetings(), options.warmUpSeconds(), "rooms");
+    MeetingsWorkload(ConferenceOptions options) {
+        super(options, options.meetings(), options.warmUpSeconds());
+        seconds = options.seconds();
     }
 
     @Override
@@ -45,7 +56,43 @@ final class MeetingsWorkload extends LoadLevelSweepWorkload {
                         clients.subList(i * SimulatedMeeting.PARTICIPANTS, (i + 1) * SimulatedMeeting.PARTICIPANTS)))
                 .toList());
         generator.forEach(count, PARALLEL_OPENINGS, i -> meetings.get(i).open(), "the opening of the meetings");
+        if (first == 0) {
+            firstMeetings = meetings;
+        }
         return meetings;
+    }
+
+    /** Measures the disk writes of the node that writes most, while the participants send only archived messages. */
+    @Override
+    List<SecondaryResult> measureStorage(LoadGenerator generator, TrafficDriver driver, TrestleXmppServer cluster)
+            throws IOException {
+        if (cluster.settings().archives() == ServerSettings.Archives.OFF) {
+            return List.of();
+        }
+        generator.run(() -> firstMeetings.forEach(meeting -> meeting.sendOnlyMessages(true)));
+        driver.saturate(firstMeetings.size());
+        generator.pause(Duration.ofSeconds(Math.min(SETTLE_SECONDS, seconds)));
+        List<Long> nodes = cluster.processes();
+        long[] before = new long[nodes.size()];
+        for (int i = 0; i < before.length; i++) {
+            before[i] = ResourceUsage.writtenBytes(nodes.get(i));
+        }
+        // Checkpoints and snapshots write in bursts, so this measurement is longer than the others.
+        TrafficMeasurement measured = driver.measure(2 * seconds);
+        long most = 0;
+        for (int i = 0; i < before.length; i++) {
+            most = Math.max(most, ResourceUsage.writtenBytes(nodes.get(i)) - before[i]);
+        }
+        driver.drain();
+        generator.run(() -> firstMeetings.forEach(meeting -> meeting.sendOnlyMessages(false)));
+        // Linux counts no writes on a file system in memory.
+        return most == 0
+                ? List.of()
+                : List.of(new SecondaryResult(
+                        ResultUnits.WRITTEN_BYTES,
+                        (double) most / measured.messages(),
+                        measured.describe(),
+                        ConferenceBench.atMost(MAX_WRITTEN_BYTES)));
     }
 
     private SimulatedMeeting meeting(LoadGenerator generator, int number, List<ResumableClient> clients) {

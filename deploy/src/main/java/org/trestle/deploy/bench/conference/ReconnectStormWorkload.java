@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import org.trestle.deploy.bench.PerformanceTarget;
+import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.client.ClientEndpoint;
 import org.trestle.deploy.bench.client.CpuTimeSample;
@@ -15,29 +16,42 @@ import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /**
- * Kills a node that has many sessions, and measures the time until all of them have resumed on the other nodes. A
- * single-node server has no other node on which to resume, so its result is the time to log in the same number of
- * clients.
+ * Kills a node that has many sessions, and measures the time until all of them have resumed on the other nodes. The
+ * other servers do not replicate sessions, so their result is the time to log in the same number of clients.
  */
-final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
+public final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
     private static final double TARGET = 0.5;
     private static final int SENDERS = 20;
     private static final int MESSAGES_PER_SESSION = 3;
 
     private final int sessions;
+    private final boolean fast;
 
-    ReconnectStormWorkload(int sessions) {
+    /** @param fast whether the clients use SASL2 and FAST, which only Trestle has among the measured servers */
+    public ReconnectStormWorkload(int sessions, boolean fast) {
+        this.fast = fast;
         this.sessions = sessions;
     }
 
     @Override
     public String title() {
-        return String.format(Locale.ROOT, "Reconnect storm of %,d sessions", sessions);
+        return String.format(Locale.ROOT, "Reconnect storm of %,d sessions%s", sessions, fast ? " with FAST" : "");
+    }
+
+    @Override
+    public boolean appliesTo(XmppBenchmarkServer server) {
+        return !fast || server instanceof TrestleXmppServer;
+    }
+
+    /** The storm without FAST has killed a node. */
+    @Override
+    public boolean needsFreshServer() {
+        return fast;
     }
 
     @Override
     public String unit() {
-        return "seconds until all are back";
+        return ResultUnits.STORM;
     }
 
     @Override
@@ -65,7 +79,7 @@ final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
     private Sample failOver(LoadGenerator generator, TrestleXmppServer cluster) throws IOException {
         List<ClientEndpoint> nodes = ClientEndpoint.tcp(cluster);
         List<ClientEndpoint> survivors = nodes.subList(1, nodes.size());
-        List<ResumableClient> clients = generator.login(nodes.subList(0, 1), sessions);
+        List<ResumableClient> clients = generator.login(nodes.subList(0, 1), sessions, fast);
         List<ResumableClient> senders = generator.login(survivors, SENDERS);
         List<DeliveryOrderVerifier> deliveries = clients.stream()
                 .map(client -> new DeliveryOrderVerifier(client.jid(), generator::fail))
@@ -99,7 +113,10 @@ final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
         awaitDeliveries(generator, deliveries, MESSAGES_PER_SESSION);
         generator.awaitAcknowledgements();
         String outcome = String.format(
-                Locale.ROOT, "resumed; all %,d messages arrived once and in order", sessions * MESSAGES_PER_SESSION);
+                Locale.ROOT,
+                "resumed; all %,d messages arrived once and in order; %,d TLS tickets accepted",
+                sessions * MESSAGES_PER_SESSION,
+                generator.resumedHandshakes());
         return result(outcome, used, generator.retries() - retriesBefore);
     }
 

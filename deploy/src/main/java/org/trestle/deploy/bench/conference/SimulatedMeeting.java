@@ -41,6 +41,7 @@ final class SimulatedMeeting implements ClosedLoopTrafficSource {
     private int awaitedOccupants;
 
     private boolean unlocking;
+    private boolean messagesOnly;
     private int sender;
 
     /** @param participants one function per participant, which sends a stanza from that participant */
@@ -83,10 +84,16 @@ final class SimulatedMeeting implements ClosedLoopTrafficSource {
         participants.get(participant).accept(MeetingStanzas.join(occupant(participant), ++sequence));
     }
 
+    /** Sets whether the participants send only chat messages, instead of the mix of a meeting. */
+    void sendOnlyMessages(boolean only) {
+        messagesOnly = only;
+    }
+
     @Override
     public void sendNext(Runnable whenDelivered) {
         delivered = whenDelivered;
-        char kind = MIX.charAt(step++ % MIX.length());
+        boolean isRejoining = MIX.charAt(step % MIX.length()) == 'J';
+        char kind = messagesOnly && !isRejoining ? 'C' : MIX.charAt(step++ % MIX.length());
         if (kind == 'J') {
             join(sender, PARTICIPANTS);
             return;

@@ -6,12 +6,19 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import org.trestle.deploy.bench.BenchmarkArguments;
 import org.trestle.deploy.bench.BenchmarkRunner;
 import org.trestle.deploy.bench.HostDescription;
 import org.trestle.deploy.bench.Results;
+import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.conference.ConferenceBench;
+import org.trestle.deploy.bench.conference.ReconnectStormWorkload;
+import org.trestle.deploy.bench.server.ServerSettings;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.turn.TurnBench;
+import org.trestle.deploy.bench.xmpp.EdgeCostWorkload;
+import org.trestle.deploy.bench.xmpp.RoomMessageWorkload;
 import org.trestle.runtime.shell.BuildInfo;
 
 /** The entry point of {@code deploy/bench published}. */
@@ -22,15 +29,19 @@ public final class PublishedBench {
     private static final String USAGE = """
             usage: deploy/bench published [OPTION]...
             Measures the published workloads, and after each one updates docs/bench and the table in README.md.
-              --only LIST        workloads, separated by commas: failover, chat, meetings, relay (default all)
-              --baseline DIR     also measure the chat on the distribution of an earlier release
+              --only LIST        workloads, separated by commas: failover, chat, meetings, regressions, relay (default all)
+              --baseline DIR     also measure the chat, the regressions and the relay on the distribution of an earlier release
               --baseline-name N  the version of that release, for the heading of its column
               --trial DIR        check the setup with tiny sizes, and write the pages to DIR instead of the checkout
               --redraw           regenerate the pages from the result files without measuring
             """;
 
     /** The sizes and durations of a trial. They precede the published ones, and the first value of an option counts. */
-    private static final String TRIAL = "--storm-sessions 50 --chat-clients 20 --meetings 4 --warm-up 1 --seconds 1";
+    private static final String TRIAL =
+            "--storm-sessions 50 --chat-clients 20 --meetings 4 --warm-up 2 --minute 1 --seconds 1";
+
+    /** The sessions whose failover time is measured. They are so few that the time is mostly that of detecting the crash. */
+    private static final int FAILOVER_SESSIONS = 100;
 
     private final Path distribution;
     private final Path scratch;
@@ -96,22 +107,20 @@ public final class PublishedBench {
         return succeeded;
     }
 
-    /** Measures a workload. Its earlier results stay if Trestle itself could not be measured. */
+    /** Measures a workload. Its earlier results stay if nothing could be measured on Trestle itself. */
     private boolean publish(PublishedWorkload workload, String commit, Path checkout) throws IOException {
         System.out.println("\n" + workload.title + ", commit " + commit);
         String loadBefore = HostDescription.loadAverage();
         Results results = measure(workload).withoutTargets();
         results.note("commit", commit);
-        results.note(
-                "host",
-                HostDescription.describe() + ", Java " + Runtime.version().feature());
+        results.note("host", HostDescription.describe() + ", Java " + javaVersion());
         results.note("load", loadBefore + " before and " + HostDescription.loadAverage() + " after");
         if (results.servers().contains(baselineName)) {
             results.note(BASELINE, baselineName);
         }
         System.out.println("\n" + results.table() + PublishedPages.comparisonWithBaseline(results));
         String trestle = PublishedPages.trestle(results);
-        if (results.rows().stream().anyMatch(row -> row.failures().containsKey(trestle))) {
+        if (results.rows().stream().allMatch(row -> row.median(trestle) == null)) {
             System.out.println("bench: the earlier results stay; to try again, use --only " + workload.id());
             return false;
         }
@@ -121,14 +130,20 @@ public final class PublishedBench {
     }
 
     private Results measure(PublishedWorkload workload) throws IOException {
-        List<String> options =
-                new ArrayList<>(List.of(((trial.isEmpty() ? "" : TRIAL + " ") + workload.options).split(" ")));
+        List<String> options = new ArrayList<>(List.of(workload.options.split(" ")));
+        if (!trial.isEmpty()) {
+            options.addAll(0, List.of(TRIAL.split(" ")));
+        }
+        Map<String, Path> releases = baseline.isEmpty()
+                ? Map.of()
+                : Map.of(baselineName, Path.of(baseline).toAbsolutePath());
         if (workload == PublishedWorkload.RELAY) {
             return TurnBench.measureSinglePackets(
-                    distribution, scratch, new BenchmarkArguments(options).number("--seconds", 1, 1));
+                    distribution, releases, scratch, new BenchmarkArguments(options).number("--seconds", 1, 1));
         }
-        options.addAll(
-                List.of("--archives", "--only", workload == PublishedWorkload.FAILOVER ? "storm" : workload.id()));
+        if (workload == PublishedWorkload.REGRESSIONS) {
+            return measureRegressions(releases, new BenchmarkArguments(options));
+        }
         if (workload == PublishedWorkload.CHAT && !baseline.isEmpty()) {
             options.addAll(List.of("--baseline", baseline, "--baseline-name", baselineName));
         }
@@ -136,11 +151,39 @@ public final class PublishedBench {
                 .run();
     }
 
+    private Results measureRegressions(Map<String, Path> releases, BenchmarkArguments options) throws IOException {
+        int warmUp = options.number("--warm-up", 1, 1);
+        int seconds = options.number("--seconds", 1, 1);
+        ServerSettings settings = new ServerSettings(true, ServerSettings.Archives.DEFAULT_STORE, 0);
+        List<TrestleXmppServer> servers = new ArrayList<>();
+        releases.forEach((name, release) ->
+                servers.add(new TrestleXmppServer(name, release, scratch.resolve("baseline"), 3, true, settings)));
+        servers.add(new TrestleXmppServer(distribution, scratch.resolve("trestle"), 3, settings));
+        List<Workload<? super TrestleXmppServer>> workloads = List.of(
+                new RoomMessageWorkload(warmUp, seconds),
+                new EdgeCostWorkload(scratch, warmUp, seconds),
+                new ReconnectStormWorkload(FAILOVER_SESSIONS, false));
+        Results results = new BenchmarkRunner(System.out).run(servers, workloads, 1);
+        results.note("warm-up", warmUp);
+        results.note("seconds", seconds);
+        return results;
+    }
+
+    /** Returns the feature version of the Java that runs the nodes, which is the distribution's own if it has one. */
+    private String javaVersion() throws IOException {
+        Path release = distribution.resolve("runtime/release");
+        return Files.exists(release)
+                ? Files.readString(release).replaceAll("(?s).*JAVA_VERSION=\"(\\d+).*", "$1")
+                : Integer.toString(Runtime.version().feature());
+    }
+
     static Path copyPages(Path checkout, Path directory) throws IOException {
         Files.createDirectories(directory.resolve(PublishedPages.RESULTS));
         List<String> files = new ArrayList<>(List.of(PublishedPages.README));
         for (PublishedWorkload workload : PublishedWorkload.values()) {
-            files.add(PublishedPages.RESULTS + "/" + workload.id() + ".tsv");
+            if (Files.exists(checkout.resolve(PublishedPages.resultFile(workload)))) {
+                files.add(PublishedPages.resultFile(workload));
+            }
         }
         for (String file : files) {
             Files.writeString(directory.resolve(file), Files.readString(checkout.resolve(file)));

@@ -29,8 +29,14 @@ final class PublishedPages {
     PublishedPages(Path checkout) throws IOException {
         this.checkout = checkout;
         for (PublishedWorkload workload : PublishedWorkload.values()) {
-            all.put(workload, BenchmarkRunner.read(checkout.resolve(RESULTS), workload.id()));
+            if (Files.exists(checkout.resolve(resultFile(workload)))) {
+                all.put(workload, BenchmarkRunner.read(checkout.resolve(RESULTS), workload.id()));
+            }
         }
+    }
+
+    static String resultFile(PublishedWorkload workload) {
+        return RESULTS + "/" + workload.id() + ".tsv";
     }
 
     void write() throws IOException {
@@ -45,7 +51,17 @@ final class PublishedPages {
 
                 `deploy/bench published` generates this page from the `.tsv` files beside it. Lower values are better. *JIT* is the part of the CPU time that Java's
                 compilers still used. See the [method](../reference/benchmarks.md#method).
+
+                ## Targets
+
+                Each figure is computed from one run of the workload below. The single-node peers are Prosody and ejabberd.
+
+                | Workload | Target, at most | Measured | Result |
+                |---|---|---|---|
                 """);
+        for (PublishedTarget target : PublishedTarget.values()) {
+            text.append(target.row(all.getOrDefault(target.workload, new Results())));
+        }
         all.forEach((workload, results) -> text.append("\n## " + workload.title + "\n\n")
                 .append(results.fill(workload.conditions) + " " + origin(results) + "\n\n")
                 .append(results.table())
@@ -72,6 +88,9 @@ final class PublishedPages {
                 .distinct()
                 .toList();
         all.forEach((workload, results) -> {
+            if (workload.headlines.isEmpty()) {
+                return;
+            }
             for (PublishedWorkload.Headline headline : workload.headlines) {
                 results.rows().stream()
                         .filter(row -> row.unit().equals(headline.unit()))
@@ -89,13 +108,19 @@ final class PublishedPages {
         String own = trestle(results);
         List<String> others = new ArrayList<>(results.servers());
         others.removeAll(List.of(own, results.fact(PublishedBench.BASELINE)));
+        others.removeIf(server -> row.median(server) == null && !hasFailed(results, server));
         others.sort(Comparator.comparingDouble(server -> value(row, server)));
         double best = Math.min(value(row, own), others.isEmpty() ? Double.MAX_VALUE : value(row, others.get(0)));
         return "| " + headline.label().replace("{title}", row.title()) + " | " + cell(headline, row, own, best) + " | "
                 + others.stream()
-                        .map(server -> server.replaceAll(" [0-9.]+$", "") + " " + cell(headline, row, server, best))
+                        .map(server -> server.replaceAll(" [0-9.]+$", "").replace(", three nodes", " cluster") + " "
+                                + cell(headline, row, server, best))
                         .collect(Collectors.joining(", "))
                 + " |\n";
+    }
+
+    private static boolean hasFailed(Results results, String server) {
+        return results.rows().stream().anyMatch(row -> row.failures().containsKey(server));
     }
 
     /** Formats a result. The best one is bold, and one at saturation includes the rate that the server reached. */
@@ -127,7 +152,7 @@ final class PublishedPages {
                         Locale.ROOT,
                         "%+.1f %% (%s)",
                         100 * (now.value() / before.value() - 1),
-                        row.unit().split(",", -1)[0]));
+                        row.unit().contains(",") ? row.unit().split(",", -1)[0] : row.title()));
             }
         }
         return changes.isEmpty()

@@ -2,38 +2,44 @@ package org.trestle.deploy.bench.published;
 
 import java.util.List;
 import java.util.Locale;
+import org.trestle.deploy.bench.ResultUnits;
 
 /** The workloads whose results are published, in the order in which they run. */
 enum PublishedWorkload {
     FAILOVER(
             "Failover",
-            "--storm-sessions 5000",
+            "--only storm,fast-storm --storm-sessions 5000",
             "The node of all sessions is killed. Trestle's clients resume on the other nodes, and the time includes the"
                     + " detection of the crash. The other servers lose their sessions, so their time is that of as many new"
                     + " logins at a running server. Archives are {archives}.",
-            new Headline("seconds until all are back", "{title} after a crash: time until all are back", "s")),
+            new Headline(ResultUnits.STORM, "{title} after a crash: time until all are back", "s")),
     CHAT(
             "Chat",
-            "--chat-clients 1000 --warm-up 45 --seconds 6",
+            "--only chat,growth --chat-clients 1000 --warm-up 40 --seconds 6",
             "{chat-clients} clients use TLS and resumption, and archives are {archives}. Each figure covers {seconds} s,"
                     + " after Trestle has warmed up for {warm-up} s.",
-            new Headline("saturated, CPU µs/message", "Chat at saturation: CPU per message", "µs"),
-            new Headline("300 messages/s, p99 delay in ms", "Chat at 300 messages/s: delay, 99th percentile", "ms"),
+            new Headline(ResultUnits.SATURATED, "Chat at saturation: CPU per message", "µs"),
+            new Headline(ResultUnits.LIGHT_DELAY, "Chat at 300 messages/s: delay, 99th percentile", "ms"),
             new Headline("resident memory in MiB", "Chat: memory under load", "MiB")),
     MEETINGS(
             "Meetings",
-            "--meetings 200 --warm-up 80 --seconds 6",
+            "--only meetings,growth,rooms --meetings 200 --warm-up 120 --seconds 6",
             "{meetings} rooms of five use WebSocket, TLS and resumption, and archives are {archives}. Each figure covers"
                     + " {seconds} s, after Trestle has warmed up for {warm-up} s.",
-            new Headline("saturated, CPU µs/message", "Meetings at saturation: CPU per stanza", "µs"),
-            new Headline("300 messages/s, CPU µs/message", "Meetings at 300 stanzas/s: CPU per stanza", "µs"),
-            new Headline("300 messages/s, p99 delay in ms", "Meetings at 300 stanzas/s: delay, 99th percentile", "ms")),
+            new Headline(ResultUnits.SATURATED, "Meetings at saturation: CPU per stanza", "µs"),
+            new Headline(ResultUnits.LIGHT_CPU, "Meetings at 300 stanzas/s: CPU per stanza", "µs"),
+            new Headline(ResultUnits.LIGHT_DELAY, "Meetings at 300 stanzas/s: delay, 99th percentile", "ms")),
+    REGRESSIONS(
+            "Large rooms, the edge and failover time",
+            "--warm-up 15 --seconds 6",
+            "The workloads run one after another on the same three nodes, with archives. The first two cover {seconds} s, after a"
+                    + " warm-up of {warm-up} s."),
     /** This workload is the last one, because it pins the load generator to some of the cores. */
     RELAY(
             "Relay",
             "--seconds 4",
             "One TURN relay on one core forwards UDP packets of 160 bytes for {seconds} s after a warm-up.",
-            new Headline("CPU µs/packet", "Relay: CPU per packet", "µs"));
+            new Headline(ResultUnits.RELAY, "Relay: CPU per packet", "µs"));
 
     /**
      * A row of the README's table.

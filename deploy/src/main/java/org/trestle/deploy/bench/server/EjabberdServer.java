@@ -19,12 +19,20 @@ public final class EjabberdServer extends PeerXmppServer {
     private static final int HTTP = 27280;
     private static final int WEB = 27443;
     private static final int READY = 27224;
+    private static final int DISTRIBUTION = 27369;
 
     private final HttpClient http = HttpClient.newHttpClient();
+    private final int node;
     private boolean rostersCreated;
 
     public EjabberdServer(Path directory, ServerSettings settings) {
-        super("ejabberd", new Ports(CLIENTS, COMPONENTS, WEB), directory, settings);
+        this(directory, settings, 0);
+    }
+
+    /** @param node the number of this node in its cluster; every node except 0 joins node 0, which must be running */
+    EjabberdServer(Path directory, ServerSettings settings, int node) {
+        super("ejabberd", new Ports(CLIENTS, COMPONENTS, WEB), directory, settings, settings.host(node));
+        this.node = node;
     }
 
     @Override
@@ -94,7 +102,7 @@ public final class EjabberdServer extends PeerXmppServer {
                         HTTP,
                         WEB,
                         archiveOptions(),
-                        settings.host(0),
+                        host,
                         federationOptions(),
                         settings.federates() ? "mod_s2s_dialback: {}" : "",
                         settings.archives() != ServerSettings.Archives.OFF));
@@ -107,8 +115,7 @@ public final class EjabberdServer extends PeerXmppServer {
      */
     private String federationOptions() {
         return settings.federates()
-                ? "- { port: 5269, ip: \"" + settings.host(0)
-                        + "\", module: ejabberd_s2s_in }\ns2s_use_starttls: required"
+                ? "- { port: 5269, ip: \"" + host + "\", module: ejabberd_s2s_in }\ns2s_use_starttls: required"
                 : "";
     }
 
@@ -133,8 +140,18 @@ public final class EjabberdServer extends PeerXmppServer {
         ProcessBuilder builder = new ProcessBuilder(
                 "erl",
                 "-noinput",
-                "-sname",
-                "bench" + settings.site() + "@localhost",
+                "-name",
+                "bench@" + host,
+                "-setcookie",
+                SECRET,
+                // With a fixed port, the nodes need no port mapper, which would outlive the benchmark.
+                "-start_epmd",
+                "false",
+                "-erl_epmd_port",
+                Integer.toString(DISTRIBUTION),
+                "-kernel",
+                "inet_dist_use_interface",
+                "{" + host.replace('.', ',') + "}",
                 "-pa",
                 libraries(),
                 "-mnesia",
@@ -146,7 +163,7 @@ public final class EjabberdServer extends PeerXmppServer {
                 "-s",
                 "ejabberd",
                 "-eval",
-                createAccounts(),
+                (node == 0 ? createAccounts() : joinCluster()) + reportReadiness(),
                 "+K",
                 "true",
                 "+P",
@@ -157,32 +174,34 @@ public final class EjabberdServer extends PeerXmppServer {
         builder.environment().put("HOME", directory.toString());
         builder.environment().put("ERL_MAX_PORTS", "262144");
         process.start(builder, log);
-        process.awaitPort(new InetSocketAddress(settings.host(0), HTTP));
+        process.awaitPort(new InetSocketAddress(host, HTTP));
         process.awaitPort(clients());
         process.awaitPort(components());
-        process.awaitPort(new InetSocketAddress(settings.host(0), READY));
+        process.awaitPort(new InetSocketAddress(host, READY));
     }
 
     /**
      * Returns an Erlang expression that creates all accounts. It writes the same SCRAM keys directly into the database
-     * for each account, which is much faster than registering them. The expression then opens a TCP port, which tells
-     * the benchmark that the server is ready.
+     * for each account, which is much faster than registering them.
      */
     private String createAccounts() {
         String names =
                 settings.accounts().stream().map(name -> "<<\"" + name + "\">>").collect(Collectors.joining(","));
-        return String.format(
-                Locale.ROOT,
-                """
+        return String.format(Locale.ROOT, """
                 Host = <<"%s">>, Keys = ejabberd_auth:password_to_scram(Host, <<"%s">>),
                 [ok = mnesia:dirty_write({passwd, {User, Host}, Keys}) || User <- [%s]],
-                spawn(fun() -> {ok, _} = gen_tcp:listen(%d, [{ip, {%s}}, {reuseaddr, true}]), timer:sleep(infinity) end).
-                """,
-                settings.domain(),
-                PASSWORD,
-                names,
-                READY,
-                settings.host(0).replace('.', ','));
+                """, settings.domain(), PASSWORD, names);
+    }
+
+    /** Returns the Erlang expression behind {@code ejabberdctl join_cluster}, which replicates the Mnesia tables here. */
+    private String joinCluster() {
+        return "ok = ejabberd_cluster:join('bench@" + settings.host(0) + "'),\n";
+    }
+
+    /** Returns an Erlang expression that opens a TCP port, which tells the benchmark that the server is ready. */
+    private String reportReadiness() {
+        return "spawn(fun() -> {ok, _} = gen_tcp:listen(" + READY + ", [{ip, {" + host.replace('.', ',')
+                + "}}, {reuseaddr, true}]), timer:sleep(infinity) end).";
     }
 
     @Override
@@ -223,7 +242,7 @@ public final class EjabberdServer extends PeerXmppServer {
     private void call(String command, String arguments) throws IOException {
         try {
             HttpResponse<String> answer = http.send(
-                    HttpRequest.newBuilder(URI.create("http://" + settings.host(0) + ":" + HTTP + "/api/" + command))
+                    HttpRequest.newBuilder(URI.create("http://" + host + ":" + HTTP + "/api/" + command))
                             .header("Content-Type", "application/json")
                             .POST(HttpRequest.BodyPublishers.ofString(arguments))
                             .build(),

@@ -11,6 +11,7 @@ import org.trestle.deploy.bench.ServerProcess;
 abstract class PeerXmppServer implements XmppBenchmarkServer {
     final Path directory;
     final ServerSettings settings;
+    final String host;
     final ServerProcess process = new ServerProcess();
     private final String name;
     private final Ports ports;
@@ -19,6 +20,11 @@ abstract class PeerXmppServer implements XmppBenchmarkServer {
 
     /** @param name the server's name, which in lower case is also the name of its package */
     PeerXmppServer(String name, Ports ports, Path directory, ServerSettings settings) {
+        this(name, ports, directory, settings, settings.host(0));
+    }
+
+    PeerXmppServer(String name, Ports ports, Path directory, ServerSettings settings, String host) {
+        this.host = host;
         this.name = name;
         this.ports = ports;
         this.directory = directory;
@@ -67,16 +73,16 @@ abstract class PeerXmppServer implements XmppBenchmarkServer {
 
     @Override
     public final InetSocketAddress clients() {
-        return new InetSocketAddress(settings.host(0), ports.clients());
+        return new InetSocketAddress(host, ports.clients());
     }
 
     @Override
     public final InetSocketAddress webSockets() {
-        return new InetSocketAddress(settings.host(0), ports.webSockets());
+        return new InetSocketAddress(host, ports.webSockets());
     }
 
     @Override
     public final InetSocketAddress components() {
-        return new InetSocketAddress(settings.host(0), ports.components());
+        return new InetSocketAddress(host, ports.components());
     }
 }

@@ -11,8 +11,9 @@ import java.util.stream.Stream;
  *     also has the accounts with rosters ({@link RosterBenchmarkAccounts}).
  * @param archives whether and where the server archives messages between accounts (XEP-0313)
  * @param site 1 or 2 for the two servers that federate with each other, or 0 for a server without federation
+ * @param users the number of accounts without rosters
  */
-public record ServerSettings(boolean singleAddress, Archives archives, int site) {
+public record ServerSettings(boolean singleAddress, Archives archives, int site, int users) {
     /** The store for archived messages. Trestle's default store is SQLite. */
     public enum Archives {
         OFF,
@@ -23,13 +24,19 @@ public record ServerSettings(boolean singleAddress, Archives archives, int site)
     public static final ServerSettings SINGLE_ADDRESS = new ServerSettings(true, Archives.OFF, 0);
     public static final ServerSettings WITHOUT_ARCHIVES = new ServerSettings(false, Archives.OFF, 0);
 
+    public static final ServerSettings WITH_ARCHIVES = new ServerSettings(false, Archives.DEFAULT_STORE, 0);
+
+    public ServerSettings(boolean singleAddress, Archives archives, int site) {
+        this(singleAddress, archives, site, XmppBenchmarkServer.USERS);
+    }
+
     boolean federates() {
         return site != 0;
     }
 
     /** Returns the settings of the server with which this one federates. */
     ServerSettings remote() {
-        return new ServerSettings(singleAddress, archives, 3 - site);
+        return new ServerSettings(singleAddress, archives, 3 - site, users);
     }
 
     /** Returns the address of a node, counted from 0. */
@@ -48,7 +55,7 @@ public record ServerSettings(boolean singleAddress, Archives archives, int site)
     /** Returns the local parts of all accounts. */
     List<String> accounts() {
         return Stream.concat(
-                        IntStream.range(0, XmppBenchmarkServer.USERS).mapToObj(i -> "u" + i),
+                        IntStream.range(0, users).mapToObj(i -> "u" + i),
                         IntStream.range(0, singleAddress ? RosterBenchmarkAccounts.COUNT : 0)
                                 .mapToObj(RosterBenchmarkAccounts::name))
                 .toList();

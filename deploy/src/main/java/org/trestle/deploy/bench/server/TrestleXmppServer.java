@@ -10,10 +10,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.ServerProcess;
 import org.trestle.runtime.shell.BuildInfo;
@@ -36,6 +38,11 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
      */
     private static final String UNLIMITED = "4194304";
 
+    /** The long timeouts let a training succeed on a busy host. */
+    private static final String TRAINING_OPTIONS =
+            "turn { port = 25478, tls-port = 25349 }, cluster { election = 2 s, lease = 10 s, submit = 30 s }";
+
+    private static final Duration RECORDING_TIMEOUT = Duration.ofMinutes(5);
     private static final int UNCOMMIT_MILLIS = 1500;
     private static final Pattern TOKEN = Pattern.compile("trestle-[A-Za-z0-9_-]+");
 
@@ -45,6 +52,8 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     private final ServerSettings settings;
     private final List<ServerProcess> nodes;
     private final boolean allTraffic;
+    private @Nullable IntFunction<String> trainingOptions;
+    private String certificateOptions = "";
     private boolean rostersCreated;
 
     /** @param nodes the number of nodes, from 1 to 3 */
@@ -107,6 +116,13 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     public void start() throws IOException {
         ServerProcess.recreateDirectory(directory);
         rostersCreated = false;
+        // The nodes of a cluster present one certificate, as is usual. A host that only trains may lack openssl.
+        if (nodes.size() > 1
+                && !ServerProcess.outputOrEmpty("openssl", "version").isEmpty()) {
+            BenchmarkCertificate shared = BenchmarkCertificate.create(directory, domain());
+            certificateOptions =
+                    "tls { key = \"" + shared.key() + "\", certificate = \"" + shared.certificate() + "\" }";
+        }
         startAgain();
         runCommand(0, "", "domain", domain());
         if (nodes.size() > 1) {
@@ -209,7 +225,8 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
                   data = "%s"
                   listen { address = %s, client = %d, component = %d, cluster = %d, web = %d }
                   %s
-                  turn.enabled = false
+                  %s
+                  %s
                 }
                 """,
                         data(node),
@@ -218,12 +235,29 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
                         COMPONENTS,
                         CLUSTER,
                         WEB,
-                        settings.singleAddress() ? SINGLE_ADDRESS_OPTIONS : ""));
-        ServerProcess process = nodes.get(node);
-        process.start(
-                new ProcessBuilder(
-                        distribution.resolve("bin/trestle").toString(), "run", "--config", config.toString()),
-                directory.resolve("log" + node));
+                        settings.singleAddress() ? SINGLE_ADDRESS_OPTIONS : "",
+                        trainingOptions == null ? "turn.enabled = false" : TRAINING_OPTIONS,
+                        certificateOptions));
+        ProcessBuilder program = new ProcessBuilder(
+                distribution.resolve("bin/trestle").toString(), "run", "--config", config.toString());
+        if (trainingOptions != null) {
+            program.environment().put("TRESTLE_JAVA_OPTS", trainingOptions.apply(node));
+        }
+        nodes.get(node).start(program, directory.resolve("log" + node));
+    }
+
+    /** Sets the JVM options of each node for a training run. The nodes then start their relays too, as real nodes do. */
+    public void trainWith(IntFunction<String> javaOptions) {
+        trainingOptions = javaOptions;
+    }
+
+    /** Stops one node gracefully, and lets its JVM take as long as it needs to write its recording. */
+    public void finishTraining(int node) throws IOException {
+        nodes.get(node).stop(RECORDING_TIMEOUT);
+    }
+
+    public Path distribution() {
+        return distribution;
     }
 
     /** Sends SIGKILL to the first node, which created the cluster and is therefore normally its leader. */

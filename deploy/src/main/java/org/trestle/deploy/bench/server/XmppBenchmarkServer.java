@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import org.trestle.deploy.bench.BenchmarkServer;
 import org.trestle.deploy.bench.ResourceUsage;
 
@@ -15,8 +16,11 @@ import org.trestle.deploy.bench.ResourceUsage;
 public interface XmppBenchmarkServer extends BenchmarkServer {
     String DOMAIN = "bench.test";
     String ROOMS = "conference." + DOMAIN;
-    String PASSWORD = "benchpw1";
-    String SECRET = "s3cr3t0000000000Ab1";
+
+    // The credentials are random, because "trestle prepare" runs these servers on hosts that have other users.
+    String PASSWORD = "Pw1" + UUID.randomUUID().toString().replace("-", "");
+    String SECRET = "Sc1" + UUID.randomUUID().toString().replace("-", "");
+
     int USERS = 1000;
 
     ServerSettings settings();

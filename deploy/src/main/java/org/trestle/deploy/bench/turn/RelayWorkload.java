@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
+import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.Workload;
 
 /** Measures the CPU time per packet relayed through 50 allocations with channels. */
@@ -52,7 +53,7 @@ final class RelayWorkload implements Workload<TurnBenchmarkServer> {
 
     @Override
     public String unit() {
-        return "CPU µs/packet";
+        return ResultUnits.RELAY;
     }
 
     @Override

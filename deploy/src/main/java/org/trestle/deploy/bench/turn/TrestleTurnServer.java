@@ -22,12 +22,18 @@ final class TrestleTurnServer implements TurnBenchmarkServer {
 
     private static final Pattern TOTAL = Pattern.compile("(?m)^Total +\\d+ +(\\d+)");
 
+    private final String name;
     private final Path distribution;
     private final Path directory;
     private final SafepointLog pauses;
     private final ServerProcess process = new ServerProcess();
 
     TrestleTurnServer(Path distribution, Path directory) {
+        this(NAME, distribution, directory);
+    }
+
+    TrestleTurnServer(String name, Path distribution, Path directory) {
+        this.name = name;
         this.distribution = distribution;
         this.directory = directory;
         this.pauses = new SafepointLog(directory.resolve("pauses"));
@@ -35,12 +41,13 @@ final class TrestleTurnServer implements TurnBenchmarkServer {
 
     @Override
     public String name() {
-        return NAME;
+        return name;
     }
 
     @Override
     public String version() {
-        return BuildInfo.read(distribution.resolve("lib")).version();
+        BuildInfo build = BuildInfo.read(distribution.resolve("lib"));
+        return build.commit() == null ? "" : build.version();
     }
 
     @Override

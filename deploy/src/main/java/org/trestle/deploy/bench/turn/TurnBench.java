@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NoSuchElementException;
 import org.trestle.deploy.bench.BenchmarkRunner;
 import org.trestle.deploy.bench.HostDescription;
@@ -54,6 +56,7 @@ public final class TurnBench {
         private boolean peers = true;
         private boolean redraw;
         private final List<Path> coturns = new ArrayList<>();
+        private final Map<String, Path> releases = new LinkedHashMap<>();
         private Path output = Path.of("deploy/target/bench");
         private final List<String> only = new ArrayList<>();
 
@@ -104,16 +107,21 @@ public final class TurnBench {
         BenchmarkRunner.write(directory, NAME, TITLE, preface, results);
     }
 
-    /** Measures single UDP packets once, on Trestle and on the installed coturn. */
-    public static Results measureSinglePackets(Path distribution, Path scratch, int seconds) throws IOException {
+    /** Measures single UDP packets once, on Trestle, on its earlier releases by name, and on the installed coturn. */
+    public static Results measureSinglePackets(Path distribution, Map<String, Path> releases, Path scratch, int seconds)
+            throws IOException {
         List<String> options =
                 List.of("--rounds", "1", "--seconds", Integer.toString(seconds), "--only", SINGLE_PACKETS);
-        return measured(distribution, scratch, new Options(options));
+        Options parsed = new Options(options);
+        parsed.releases.putAll(releases);
+        return measured(distribution, scratch, parsed);
     }
 
     private static Results measured(Path distribution, Path scratch, Options options) throws IOException {
         CpuAffinity.pinToOtherCores();
         List<TurnBenchmarkServer> servers = new ArrayList<>();
+        options.releases.forEach(
+                (name, release) -> servers.add(new TrestleTurnServer(name, release, scratch.resolve(name))));
         servers.add(new TrestleTurnServer(distribution, scratch.resolve("trestle")));
         servers.addAll(coturns(options, scratch));
         List<Workload<TurnBenchmarkServer>> workloads = workloads(options.seconds);

@@ -192,7 +192,7 @@ public final class EdgeBench {
         }
     }
 
-    private static List<WindowedMessageSender> pairs(
+    static List<WindowedMessageSender> pairs(
             XmppLoadGenerator load, InetSocketAddress address, String resource, int window) throws IOException {
         List<WindowedMessageSender> flows = new ArrayList<>();
         for (int i = 0; i < ThroughputWorkload.PAIRS; i++) {
@@ -207,7 +207,7 @@ public final class EdgeBench {
         return flows;
     }
 
-    private static Round round(
+    static Round round(
             XmppLoadGenerator load,
             List<WindowedMessageSender> flows,
             int seconds,

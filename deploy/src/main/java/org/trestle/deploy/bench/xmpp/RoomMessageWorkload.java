@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
+import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
@@ -13,7 +14,7 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
  * One of 200 occupants sends room messages, with ten in flight. A message is complete when all occupants have received
  * it.
  */
-final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
+public final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
     private static final int OCCUPANTS = 200;
     private static final int WINDOW = 10;
     private static final int WARM_MINUTES = 2;
@@ -21,9 +22,20 @@ final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
     private static final double SHARE = 0.25;
 
     private final ThroughputWorkload.Seconds seconds;
+    private final boolean awaitsCompilers;
 
     RoomMessageWorkload(ThroughputWorkload.Seconds seconds) {
+        this(seconds, true);
+    }
+
+    /** Creates a workload whose warm-up has a fixed length, instead of lasting until the JIT compilers are idle. */
+    public RoomMessageWorkload(int warmUpSeconds, int measuredSeconds) {
+        this(new ThroughputWorkload.Seconds(warmUpSeconds, measuredSeconds), false);
+    }
+
+    private RoomMessageWorkload(ThroughputWorkload.Seconds seconds, boolean awaitsCompilers) {
         this.seconds = seconds;
+        this.awaitsCompilers = awaitsCompilers;
     }
 
     @Override
@@ -33,12 +45,12 @@ final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public String unit() {
-        return "CPU µs/delivered message";
+        return ResultUnits.LARGE_ROOM;
     }
 
     @Override
     public int seconds() {
-        return seconds.all() + 60 * WARM_MINUTES + 5;
+        return seconds.all() + (awaitsCompilers ? 60 * WARM_MINUTES : 0) + 5;
     }
 
     @Override
@@ -82,12 +94,16 @@ final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
                 });
             }
             ThroughputWorkload.on(load, flow::open);
-            for (int minutes = 0; minutes < WARM_MINUTES; minutes++) {
-                ThroughputWorkload.after(load, 60);
-                // Send a whitespace keepalive, because the server disconnects a client that is silent for minutes.
-                room.occupants().forEach(each -> each.write(" "));
+            if (awaitsCompilers) {
+                for (int minutes = 0; minutes < WARM_MINUTES; minutes++) {
+                    ThroughputWorkload.after(load, 60);
+                    // Send a whitespace keepalive, because the server disconnects a client that is silent for minutes.
+                    room.occupants().forEach(each -> each.write(" "));
+                }
+                JitWarmUp.await(load, server.processes());
+            } else {
+                ThroughputWorkload.after(load, seconds.all() - seconds.measured());
             }
-            JitWarmUp.await(load, server.processes());
             long before = ThroughputWorkload.on(load, List.of(flow));
             ResourceUsage start = ResourceUsage.of(server.processes());
             long from = System.nanoTime();

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.deploy.bench.BenchmarkRunner;
@@ -27,10 +29,60 @@ final class PublishedPagesTest {
     @Test
     void everyResultNamesItsCommitAndConditions() throws IOException {
         for (PublishedWorkload workload : PublishedWorkload.values()) {
+            if (!Files.exists(CHECKOUT.resolve(PublishedPages.resultFile(workload)))) {
+                continue; // The page shows its targets as not measured.
+            }
             Results results = BenchmarkRunner.read(CHECKOUT.resolve(PublishedPages.RESULTS), workload.id());
             assertTrue(results.fact("commit").matches("[0-9a-f]{8,}(-dirty)?"), workload.id());
             String conditions = results.fill(workload.conditions + " {host} {load}");
             assertFalse(conditions.contains("?"), conditions);
+        }
+    }
+
+    @Test
+    void theProfileHasASectionForEveryTarget() throws IOException {
+        List<String> sections = Files.readAllLines(CHECKOUT.resolve(PublishedPages.RESULTS + "/profile.md")).stream()
+                .filter(line -> line.startsWith("## "))
+                .map(line -> line.substring(3).toLowerCase(Locale.ROOT).replace(' ', '-'))
+                .toList();
+        for (PublishedTarget target : PublishedTarget.values()) {
+            assertTrue(sections.contains(target.section), () -> target.section + " is not among " + sections);
+        }
+    }
+
+    @Test
+    void targetsAreComputedFromTheResults(@TempDir Path checkout) throws IOException {
+        PublishedBench.copyPages(CHECKOUT, checkout);
+        Files.writeString(
+                checkout.resolve(PublishedPages.resultFile(PublishedWorkload.FAILOVER)), """
+                server|Trestle, three nodes
+                workload|Storm|seconds until all are back
+                sample|Trestle, three nodes|6
+                sample|Prosody|30
+                sample|ejabberd|10
+                sample|ejabberd, three nodes|8
+                workload|Storm with FAST|seconds until all are back
+                sample|Trestle, three nodes|5
+                """.replace('|', '\t'));
+        Files.writeString(
+                checkout.resolve(PublishedPages.resultFile(PublishedWorkload.MEETINGS)), """
+                server|Trestle, three nodes
+                workload|Meetings|saturated, CPU µs/message
+                sample|Trestle, three nodes|100
+                sample|Prosody|9000
+                failed|ejabberd|a timeout
+                workload|Meetings|stanzas refused in the first two minutes
+                sample|Trestle, three nodes|1
+                """.replace('|', '\t'));
+
+        String page = new PublishedPages(checkout).page();
+
+        for (String row : List.of(
+                "without FAST, time | 0.5 × the best single-node peer | 0.60 × | **missed**: [what limits it](profile.md#reconnect-storms) |",
+                "with FAST, time | 0.5 × the best single-node peer | 0.50 × | met |",
+                "Meetings at saturation, CPU per stanza | 0.2 × the best single-node peer |  | not measured |",
+                "| 0 refused stanzas | 1 | **missed**")) {
+            assertTrue(page.contains(row), () -> row + " is not in\n" + page);
         }
     }
 

@@ -1,0 +1,21 @@
+package org.trestle.deploy.bench;
+
+/** The units of the results from which the published targets are computed. A unit identifies its row in a result file. */
+public final class ResultUnits {
+    public static final String SATURATED = "saturated, CPU µs/message";
+    public static final String LIGHT_CPU = "300 messages/s, CPU µs/message";
+    public static final String LIGHT_DELAY = "300 messages/s, p99 delay in ms";
+    public static final String REFUSED = "stanzas refused in the first two minutes";
+    public static final String FIRST_MINUTE = "first minute after a start, CPU per message relative to the steady cost";
+    public static final String SECOND_MINUTE =
+            "second minute after a start, CPU per message relative to the steady cost";
+    public static final String GROWTH = "ten times the size, CPU per message relative to the steady cost";
+    public static final String WRITTEN_BYTES = "only archived messages, bytes written per message and node";
+    public static final String ROOM_CREATION = "CPU time of creating one relative to joining one";
+    public static final String STORM = "seconds until all are back";
+    public static final String LARGE_ROOM = "CPU µs/delivered message";
+    public static final String EDGE = "CPU µs/message in the edge";
+    public static final String RELAY = "CPU µs/packet";
+
+    private ResultUnits() {}
+}

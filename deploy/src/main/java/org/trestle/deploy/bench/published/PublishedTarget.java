@@ -1,0 +1,170 @@
+package org.trestle.deploy.bench.published;
+
+import static org.trestle.deploy.bench.published.PublishedWorkload.CHAT;
+import static org.trestle.deploy.bench.published.PublishedWorkload.FAILOVER;
+import static org.trestle.deploy.bench.published.PublishedWorkload.MEETINGS;
+import static org.trestle.deploy.bench.published.PublishedWorkload.REGRESSIONS;
+import static org.trestle.deploy.bench.published.PublishedWorkload.RELAY;
+
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalDouble;
+import org.trestle.deploy.bench.ResultUnits;
+import org.trestle.deploy.bench.Results;
+import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.server.EjabberdCluster;
+
+/** The performance targets that the result page shows as met, missed or not measured. */
+enum PublishedTarget {
+    MEETINGS_SATURATED(
+            "Meetings at saturation, CPU per stanza",
+            MEETINGS,
+            ResultUnits.SATURATED,
+            0.2,
+            Reference.BEST_PEER,
+            "saturation"),
+    CHAT_SATURATED(
+            "Chat at saturation, CPU per message", CHAT, ResultUnits.SATURATED, 0.2, Reference.BEST_PEER, "saturation"),
+    LIGHT_CPU(
+            "Meetings at 300 stanzas/s, CPU per stanza",
+            MEETINGS,
+            ResultUnits.LIGHT_CPU,
+            1,
+            Reference.BEST_PEER,
+            "light-load"),
+    LIGHT_DELAY(
+            "Meetings at 300 stanzas/s, p99 delay",
+            MEETINGS,
+            ResultUnits.LIGHT_DELAY,
+            1.5,
+            Reference.PEER_CLUSTER,
+            "light-load"),
+    REFUSED("First two minutes after a start", MEETINGS, ResultUnits.REFUSED, 0, Reference.REFUSALS, "warm-up"),
+    SECOND_MINUTE(
+            "Second minute after a start, CPU per stanza",
+            MEETINGS,
+            ResultUnits.SECOND_MINUTE,
+            1.25,
+            Reference.STEADY_COST,
+            "warm-up"),
+    MORE_ROOMS(
+            "Ten times the rooms, CPU per stanza", MEETINGS, ResultUnits.GROWTH, 1.3, Reference.STEADY_COST, "growth"),
+    MORE_CLIENTS(
+            "Ten times the clients, CPU per message", CHAT, ResultUnits.GROWTH, 1.3, Reference.STEADY_COST, "growth"),
+    ROOM_CREATION("Creating a room, CPU time", MEETINGS, ResultUnits.ROOM_CREATION, 3, Reference.JOIN, "growth"),
+    STORM(
+            "Reconnect storm without FAST, time",
+            FAILOVER,
+            ResultUnits.STORM,
+            0.5,
+            Reference.BEST_PEER,
+            "reconnect-storms"),
+    FAST_STORM(
+            "Reconnect storm with FAST, time",
+            FAILOVER,
+            ResultUnits.STORM,
+            0.5,
+            Reference.BEST_PEER,
+            "reconnect-storms"),
+    DISK_WRITES(
+            "Disk writes per archived room message and node",
+            MEETINGS,
+            ResultUnits.WRITTEN_BYTES,
+            1000,
+            Reference.BYTES,
+            "disk-writes"),
+    LARGE_ROOM(
+            "Large room, CPU per delivery",
+            REGRESSIONS,
+            ResultUnits.LARGE_ROOM,
+            1,
+            Reference.BASELINE,
+            "the-previous-release"),
+    TURN("TURN, CPU per packet", RELAY, ResultUnits.RELAY, 1, Reference.BASELINE, "the-previous-release"),
+    EDGE("Edge, CPU per message", REGRESSIONS, ResultUnits.EDGE, 1, Reference.BASELINE, "the-previous-release"),
+    FAILOVER_TIME("Failover time", REGRESSIONS, ResultUnits.STORM, 1, Reference.BASELINE, "the-previous-release");
+
+    /** What a limit refers to. Trestle's result is divided by the best result of the servers that a reference names. */
+    private enum Reference {
+        BEST_PEER(" × the best single-node peer"),
+        PEER_CLUSTER(" × the ejabberd cluster"),
+        BASELINE(" × the previous release"),
+        STEADY_COST(" × the steady cost"),
+        JOIN(" × a join"),
+        REFUSALS(" refused stanzas"),
+        BYTES(" bytes");
+
+        private final String suffix;
+
+        Reference(String suffix) {
+            this.suffix = suffix;
+        }
+
+        List<String> servers(Results results) {
+            return switch (this) {
+                case BEST_PEER -> List.of("Prosody", "ejabberd");
+                case PEER_CLUSTER -> List.of(EjabberdCluster.NAME);
+                case BASELINE -> List.of(results.fact(PublishedBench.BASELINE));
+                case STEADY_COST, JOIN, REFUSALS, BYTES -> List.of();
+            };
+        }
+    }
+
+    final PublishedWorkload workload;
+
+    /** The anchor of the section of {@code profile.md} that explains what limits this result. */
+    final String section;
+
+    private final String label;
+    private final String unit;
+    private final double limit;
+    private final Reference reference;
+
+    PublishedTarget(
+            String label, PublishedWorkload workload, String unit, double limit, Reference reference, String section) {
+        this.label = label;
+        this.workload = workload;
+        this.unit = unit;
+        this.limit = limit;
+        this.reference = reference;
+        this.section = section;
+    }
+
+    /** Returns this target's row of the Markdown table. */
+    String row(Results results) {
+        OptionalDouble measured = measure(results);
+        String start = "| " + label + " | "
+                + BigDecimal.valueOf(limit).stripTrailingZeros().toPlainString() + reference.suffix + " | ";
+        if (measured.isEmpty()) {
+            return start + " | not measured |\n";
+        }
+        double value = measured.getAsDouble();
+        return start
+                + (reference.suffix.contains("×") ? Results.number(value) + " ×" : Long.toString(Math.round(value)))
+                + " | " + (value <= limit ? "met" : "**missed**: [what limits it](profile.md#" + section + ")")
+                + " |\n";
+    }
+
+    /** Returns Trestle's result in the terms of the limit. It is empty if a peer is missing, because that one might be the best. */
+    private OptionalDouble measure(Results results) {
+        OptionalDouble own = value(results, PublishedPages.trestle(results), this == FAST_STORM);
+        List<OptionalDouble> others = reference.servers(results).stream()
+                .map(server -> value(results, server, false))
+                .toList();
+        if (own.isEmpty() || others.contains(OptionalDouble.empty())) {
+            return OptionalDouble.empty();
+        }
+        return OptionalDouble.of(own.getAsDouble()
+                / others.stream().mapToDouble(OptionalDouble::getAsDouble).min().orElse(1));
+    }
+
+    private OptionalDouble value(Results results, String server, boolean fast) {
+        return results.rows().stream()
+                .filter(row -> row.unit().equals(unit) && row.title().contains("FAST") == fast)
+                .map(row -> row.median(server))
+                .filter(Objects::nonNull)
+                .mapToDouble(Workload.Sample::value)
+                .findFirst();
+    }
+}
