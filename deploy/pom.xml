@@ -15,6 +15,8 @@
   <properties>
     <!-- A directory with the Java modules of another architecture. If it is set, a release includes an archive for that architecture. -->
     <jmods/>
+    <!-- The JDK whose runtime the archive and the image contain. With "auto", src/package/jdk finds an installed JDK 25. -->
+    <runtime.jdk>auto</runtime.jdk>
     <!-- The number of integration test classes that run at a time, and the JUnit tag of the long campaigns, which run only on request. -->
     <it.forks>3</it.forks>
   </properties>
@@ -109,7 +111,7 @@
                 <data>
                   <src>${project.build.directory}/trestle</src>
                   <type>directory</type>
-                  <excludes>bin/**,share/**,lib/prepare,lib/*.jsa,conf/trestle.conf</excludes>
+                  <excludes>bin/**,share/**,lib/prepare,lib/*.jsa,lib/node.aot*,conf/trestle.conf</excludes>
                   <mapper>
                     <type>perm</type>
                     <prefix>/usr/lib/trestle</prefix>
@@ -337,7 +339,7 @@
                 <configuration>
                   <executable>${project.basedir}/src/package/runtime</executable>
                   <arguments>
-                    <argument>${java.home}</argument>
+                    <argument>${runtime.jdk}</argument>
                     <argument>${project.build.directory}/runtime</argument>
                   </arguments>
                 </configuration>
@@ -368,7 +370,7 @@
                   <executable>${project.basedir}/src/package/other-platform</executable>
                   <arguments>
                     <argument>${project.build.directory}/trestle-${project.version}-linux-${os.arch}.tar.gz</argument>
-                    <argument>${java.home}</argument>
+                    <argument>${runtime.jdk}</argument>
                     <argument>${project.build.outputTimestamp}</argument>
                     <argument>${jmods}</argument>
                   </arguments>

@@ -71,6 +71,12 @@
       <outputDirectory>lib</outputDirectory>
       <fileMode>0755</fileMode>
     </file>
+    <!-- The load generator with which "trestle prepare" trains a node. It is not on the class path of any server. -->
+    <file>
+      <source>${project.build.directory}/deploy.jar</source>
+      <outputDirectory>lib/training</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
     <file>
       <source>src/dist/lib/edge-init</source>
       <outputDirectory>lib</outputDirectory>
@@ -144,7 +150,7 @@
       <includes>
         <include>org.trestle:*</include>
       </includes>
-      <!-- The simulated bridges and the load generators are not distributed. -->
+      <!-- The simulated bridges and the load generators stay off the class path. -->
       <excludes>
         <exclude>org.trestle:deploy</exclude>
       </excludes>

@@ -12,6 +12,7 @@
         <exclude>bin/**</exclude>
         <exclude>lib/prepare</exclude>
         <exclude>lib/*.jsa</exclude>
+        <exclude>lib/node.aot*</exclude>
       </excludes>
       <fileMode>0644</fileMode>
     </fileSet>

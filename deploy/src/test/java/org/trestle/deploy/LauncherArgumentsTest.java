@@ -2,12 +2,15 @@ package org.trestle.deploy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,8 +35,7 @@ final class LauncherArgumentsTest {
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
     }
 
-    /** Returns the simple name of the main class and its arguments. */
-    private String runs(String... words) throws Exception {
+    private List<String> javaArguments(String... words) throws Exception {
         List<String> command =
                 new ArrayList<>(List.of(home.resolve("bin/trestle").toString()));
         command.addAll(List.of(words));
@@ -44,6 +46,12 @@ final class LauncherArgumentsTest {
                 .lines()
                 .toList();
         assertEquals(0, process.waitFor(), received::toString);
+        return received;
+    }
+
+    /** Returns the simple name of the main class and its arguments. */
+    private String runs(String... words) throws Exception {
+        List<String> received = javaArguments(words);
         int main = received.indexOf(received.stream()
                 .filter(each -> each.startsWith("org.trestle."))
                 .findFirst()
@@ -60,6 +68,28 @@ final class LauncherArgumentsTest {
         assertEquals("Main|--config|x|--node|y", runs("--config", "x", "--node", "y", "run"));
         assertEquals("BackupMain|check|a.bak|--node|x", runs("--node", "x", "backup", "check", "a.bak"));
         assertEquals("TurnMain|--config|x", runs("--config", "x", "turn"));
+    }
+
+    @Test
+    void aNodeUsesOnlyACacheThatItsJavaAndLibrariesHaveCreated() throws Exception {
+        Path lib = Files.createDirectories(home.toRealPath().resolve("lib"));
+        String cache = "-XX:AOTCache=" + lib.resolve("node.aot");
+        String compactHeaders = "-XX:+UseCompactObjectHeaders";
+        Files.writeString(lib.resolve("core.jar"), "classes");
+        Files.writeString(lib.resolve("prepare"), "echo \"$4\" >\"$1/lib/node.aot.origin\"");
+        Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"25.0.3\"\n");
+        assertFalse(javaArguments("run").contains(cache));
+
+        javaArguments("prepare");
+        assertTrue(javaArguments("run").containsAll(List.of(cache, compactHeaders)));
+
+        Files.writeString(lib.resolve("core.jar"), "changed");
+        assertFalse(javaArguments("run").contains(cache));
+        assertTrue(javaArguments("run").get(0).contains("trestle prepare"));
+
+        Files.writeString(lib.resolve("core.jar"), "classes");
+        Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"17.0.1\"\n");
+        assertTrue(Collections.disjoint(javaArguments("run"), List.of(cache, compactHeaders)));
     }
 
     @Test

@@ -32,7 +32,7 @@ public final class CommandLineClient {
     private static final int MAX_SOCKET_PATH_BYTES = 107;
     private static final String USAGE = """
             trestle run [--config FILE] [--node DIR]   runs a node in the foreground
-            trestle prepare                            makes nodes start faster; run it once after installing
+            trestle prepare [--quick]                  makes nodes start faster; run it once after installing
             trestle turn --config FILE                 runs a standalone TURN relay
             trestle bridge --config FILE               runs the call bridge that hosts spaces
             trestle edge init | run [--config FILE]    prepares and runs an edge in the DMZ ("trestle edge --help")
