@@ -35,6 +35,7 @@ public final class ConferenceBench {
               --seconds N        duration of each measurement (default 30)
               --warm-up N        Trestle's warm-up in seconds; at least 120 also measures the first two minutes (default 240)
               --minute N         the length of those minutes in seconds, for trials (default 60)
+              --accounts N       accounts that the clients share (default 1000)
               --meetings N       rooms of five participants (default 200)
               --chat-clients N   clients that chat (default 1000)
               --storm-sessions N sessions whose node is killed (default 10000)
@@ -52,7 +53,11 @@ public final class ConferenceBench {
 
     public static ComparisonBenchmark.Measurement plan(Path distribution, Path scratch, BenchmarkArguments arguments) {
         ConferenceOptions options = ConferenceOptions.parse(arguments);
-        ServerSettings settings = options.archives() ? ServerSettings.WITH_ARCHIVES : ServerSettings.WITHOUT_ARCHIVES;
+        ServerSettings settings = new ServerSettings(
+                false,
+                options.archives() ? ServerSettings.Archives.DEFAULT_STORE : ServerSettings.Archives.OFF,
+                0,
+                arguments.number("--accounts", XmppBenchmarkServer.USERS, 1));
         List<XmppBenchmarkServer> servers = new ArrayList<>();
         String baseline = arguments.text("--baseline", "");
         String baselineName = arguments.text("--baseline-name", "Baseline");

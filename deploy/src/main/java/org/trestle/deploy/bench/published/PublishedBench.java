@@ -38,10 +38,13 @@ public final class PublishedBench {
 
     /** The sizes and durations of a trial. They precede the published ones, and the first value of an option counts. */
     private static final String TRIAL =
-            "--storm-sessions 50 --chat-clients 20 --meetings 4 --warm-up 2 --minute 1 --seconds 1";
+            "--accounts 20 --storm-sessions 50 --chat-clients 20 --meetings 4 --warm-up 2 --minute 1 --seconds 1";
 
     /** The sessions whose failover time is measured. They are so few that the time is mostly that of detecting the crash. */
     private static final int FAILOVER_SESSIONS = 100;
+
+    /** One account for each occupant of the large room. */
+    private static final int REGRESSION_ACCOUNTS = 200;
 
     private final Path distribution;
     private final Path scratch;
@@ -154,7 +157,7 @@ public final class PublishedBench {
     private Results measureRegressions(Map<String, Path> releases, BenchmarkArguments options) throws IOException {
         int warmUp = options.number("--warm-up", 1, 1);
         int seconds = options.number("--seconds", 1, 1);
-        ServerSettings settings = new ServerSettings(true, ServerSettings.Archives.DEFAULT_STORE, 0);
+        ServerSettings settings = new ServerSettings(true, ServerSettings.Archives.DEFAULT_STORE, 0, REGRESSION_ACCOUNTS);
         List<TrestleXmppServer> servers = new ArrayList<>();
         releases.forEach((name, release) ->
                 servers.add(new TrestleXmppServer(name, release, scratch.resolve("baseline"), 3, true, settings)));
