@@ -31,15 +31,6 @@ public record ResourceUsage(long cpuMicros, long memoryBytes) {
         return new ResourceUsage(cpu, memory);
     }
 
-    /** Returns how many bytes a process has caused to be written to storage, including those in memory-mapped files. */
-    public static long writtenBytes(long process) throws IOException {
-        String label = "write_bytes: ";
-        return Files.readAllLines(Path.of("/proc/" + process + "/io")).stream()
-                .filter(line -> line.startsWith(label))
-                .mapToLong(line -> Long.parseLong(line.substring(label.length())))
-                .sum();
-    }
-
     /**
      * Returns the CPU time of the live threads that have {@code name} within the first 15 characters of their names.
      */

@@ -23,7 +23,7 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
     private static final int LIGHT_RATE = 300;
     private static final int GROWTH_FACTOR = 10;
-    static final int SETTLE_SECONDS = 2;
+    private static final int SETTLE_SECONDS = 2;
 
     private static final double SATURATED_TARGET = 0.2;
     private static final double LIGHT_TARGET = 1.0;

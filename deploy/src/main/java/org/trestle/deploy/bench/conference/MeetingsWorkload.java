@@ -1,11 +1,11 @@
 package org.trestle.deploy.bench.conference;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import org.trestle.deploy.bench.ResourceUsage;
+import org.trestle.deploy.bench.BlockDevice;
 import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.client.ClientEndpoint;
 import org.trestle.deploy.bench.client.FocusComponent;
@@ -62,7 +62,7 @@ final class MeetingsWorkload extends LoadLevelSweepWorkload {
         return meetings;
     }
 
-    /** Measures the disk writes of the node that writes most, while the participants send only archived messages. */
+    /** Measures the disk writes per node while the participants send only archived messages. */
     @Override
     List<SecondaryResult> measureStorage(LoadGenerator generator, TrafficDriver driver, TrestleXmppServer cluster)
             throws IOException {
@@ -70,27 +70,20 @@ final class MeetingsWorkload extends LoadLevelSweepWorkload {
             return List.of();
         }
         generator.run(() -> firstMeetings.forEach(meeting -> meeting.sendOnlyMessages(true)));
+        OptionalLong before = BlockDevice.writtenBytes(cluster.directory());
         driver.saturate(firstMeetings.size());
-        generator.pause(Duration.ofSeconds(Math.min(SETTLE_SECONDS, seconds)));
-        List<Long> nodes = cluster.processes();
-        long[] before = new long[nodes.size()];
-        for (int i = 0; i < before.length; i++) {
-            before[i] = ResourceUsage.writtenBytes(nodes.get(i));
-        }
         // Checkpoints and snapshots write in bursts, so this measurement is longer than the others.
         TrafficMeasurement measured = driver.measure(2 * seconds);
-        long most = 0;
-        for (int i = 0; i < before.length; i++) {
-            most = Math.max(most, ResourceUsage.writtenBytes(nodes.get(i)) - before[i]);
-        }
         driver.drain();
+        OptionalLong after = BlockDevice.writtenBytes(cluster.directory());
         generator.run(() -> firstMeetings.forEach(meeting -> meeting.sendOnlyMessages(false)));
-        // Linux counts no writes on a file system in memory.
-        return most == 0
+        return before.isEmpty() || after.isEmpty()
                 ? List.of()
                 : List.of(new SecondaryResult(
                         ResultUnits.WRITTEN_BYTES,
-                        (double) most / measured.messages(),
+                        (double) (after.getAsLong() - before.getAsLong())
+                                / cluster.processes().size()
+                                / measured.messages(),
                         measured.describe(),
                         ConferenceBench.atMost(MAX_WRITTEN_BYTES)));
     }

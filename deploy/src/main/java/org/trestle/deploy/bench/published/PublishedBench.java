@@ -157,7 +157,8 @@ public final class PublishedBench {
     private Results measureRegressions(Map<String, Path> releases, BenchmarkArguments options) throws IOException {
         int warmUp = options.number("--warm-up", 1, 1);
         int seconds = options.number("--seconds", 1, 1);
-        ServerSettings settings = new ServerSettings(true, ServerSettings.Archives.DEFAULT_STORE, 0, REGRESSION_ACCOUNTS);
+        ServerSettings settings =
+                new ServerSettings(true, ServerSettings.Archives.DEFAULT_STORE, 0, REGRESSION_ACCOUNTS);
         List<TrestleXmppServer> servers = new ArrayList<>();
         releases.forEach((name, release) ->
                 servers.add(new TrestleXmppServer(name, release, scratch.resolve("baseline"), 3, true, settings)));

@@ -24,8 +24,6 @@ public record ServerSettings(boolean singleAddress, Archives archives, int site,
     public static final ServerSettings SINGLE_ADDRESS = new ServerSettings(true, Archives.OFF, 0);
     public static final ServerSettings WITHOUT_ARCHIVES = new ServerSettings(false, Archives.OFF, 0);
 
-
-
     public ServerSettings(boolean singleAddress, Archives archives, int site) {
         this(singleAddress, archives, site, XmppBenchmarkServer.USERS);
     }

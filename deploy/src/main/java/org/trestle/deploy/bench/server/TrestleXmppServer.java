@@ -256,6 +256,10 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         nodes.get(node).stop(RECORDING_TIMEOUT);
     }
 
+    public Path directory() {
+        return directory;
+    }
+
     public Path distribution() {
         return distribution;
     }

@@ -285,21 +285,18 @@ final class SessionMigration implements RemoteResumption {
             now.arrived.complete(after);
             sessions.register(now.session);
             sessions.sessionContext().failover().releaseBuffered(after);
-            fallback.guard(before, replicator.fetch(before))
-                    .whenComplete((replica, failed) -> {
-                        if (failed != null) {
-                            now.replica.completeExceptionally(failed);
-                        } else if (before.waiting() && !isRecovered) {
-                            now.replica.complete(replica);
-                        } else {
-                            now.session
-                                    .loop()
-                                    .schedule(
-                                            () -> now.replica.complete(replica),
-                                            IN_FLIGHT_GRACE_MILLIS,
-                                            TimeUnit.MILLISECONDS);
-                        }
-                    });
+            fallback.guard(before, replicator.fetch(before)).whenComplete((replica, failed) -> {
+                if (failed != null) {
+                    now.replica.completeExceptionally(failed);
+                } else if (before.waiting() && !isRecovered) {
+                    now.replica.complete(replica);
+                } else {
+                    now.session
+                            .loop()
+                            .schedule(
+                                    () -> now.replica.complete(replica), IN_FLIGHT_GRACE_MILLIS, TimeUnit.MILLISECONDS);
+                }
+            });
         }
     }
 }

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.replication;
 
-import org.trestle.cluster.api.Binding;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
@@ -18,6 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -377,7 +377,8 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         if (node.equals(cluster.self())) {
             answer = store.handoverState(move);
         } else if (before.waiting() && cluster.level() >= Cluster.LEVEL_VERIFIED_DATA) {
-            // Only replicas are fetched in batches. A live session may take long to hand over, and would delay the others.
+            // Only replicas are fetched in batches. A live session may take long to hand over, and would delay the
+            // others.
             answer = batches.fetch(node, move).exceptionallyCompose(omitted -> fetchWithRetries(node, move, since));
         } else {
             answer = fetchWithRetries(node, move, since);

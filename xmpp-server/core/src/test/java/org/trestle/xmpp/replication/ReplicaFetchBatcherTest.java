@@ -66,7 +66,9 @@ final class ReplicaFetchBatcherTest implements NodeRpc {
 
         assertEquals(
                 List.of(false, true, true, false),
-                fetched.stream().map(CompletableFuture::isCompletedExceptionally).toList());
+                fetched.stream()
+                        .map(CompletableFuture::isCompletedExceptionally)
+                        .toList());
         assertArrayEquals(large, states.state("move 1").getNow(null));
     }
 
