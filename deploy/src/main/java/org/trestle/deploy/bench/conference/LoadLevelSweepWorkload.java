@@ -86,6 +86,9 @@ abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
             results.add(new SecondaryResult("resident memory in MiB", memoryMiB, List.of()));
             double steadyMicros = saturated.microsPerMessage();
             if (server instanceof TrestleXmppServer cluster && server.name().equals(TrestleXmppServer.THREE_NODES)) {
+                driver.saturate(conversations);
+                results.addAll(ThreadCosts.measure(driver, server.processes(), options.seconds()));
+                driver.drain();
                 results.addAll(measureStorage(generator, driver, cluster));
                 if (options.runs("growth")) {
                     TrafficMeasurement grown = measureGrown(generator, driver, server);
