@@ -76,6 +76,7 @@ final class FormerServer implements AutoCloseable {
                   - { port: %d, ip: 127.0.0.1, module: ejabberd_c2s }
                   - { port: %d, ip: 127.0.0.1, module: ejabberd_http, request_handlers: { /api: mod_http_api } }
                 modules:
+                  mod_admin_extra: {}
                   mod_blocking: {}
                   mod_caps: {}
                   mod_mam: { default: always }
@@ -86,6 +87,7 @@ final class FormerServer implements AutoCloseable {
                   mod_private: {}
                   mod_pubsub: { plugins: [flat, pep] }
                   mod_roster: {}
+                  mod_shared_roster: {}
                   mod_vcard: {}
                 """.formatted(DOMAIN, server.port, server.port + 1));
         // Without a node name, Erlang starts no port mapper that would outlive the test.
@@ -115,6 +117,9 @@ final class FormerServer implements AutoCloseable {
                     "register",
                     "{\"user\":\"%s\",\"host\":\"%s\",\"password\":\"%s\"}".formatted(user, DOMAIN, password(user)));
         }
+        String group = "{\"group\":\"team\",\"host\":\"" + DOMAIN + "\",";
+        server.command("srg_create", group + "\"label\":\"Team\",\"description\":\"\",\"display\":\"team\"}");
+        server.command("srg_user_add", group + "\"user\":\"alice\",\"grouphost\":\"" + DOMAIN + "\"}");
         return server;
     }
 

@@ -43,7 +43,9 @@ final class MigrationIT {
             "pubsub_node",
             "pubsub_node_option",
             "pubsub_state",
-            "pubsub_item");
+            "pubsub_item",
+            "sr_group",
+            "sr_user");
 
     private static TestCluster cluster;
     private static NodeProcess node;
@@ -76,7 +78,15 @@ final class MigrationIT {
     @AfterEach
     void deleteEverything() {
         node.tryCommand("xmpp", "room", "destroy", MigratedUsers.ROOM, "--force");
-        FormerServer.USERS.forEach(user -> node.tryCommand("xmpp", "user", "del", user + "@" + TestCluster.DOMAIN));
+        node.tryCommand("xmpp", "group", "del", "Team");
+        // A deletion is refused if it coincides with the keys that a PLAIN login adds in the background.
+        for (String user : FormerServer.USERS) {
+            String jid = user + "@" + TestCluster.DOMAIN;
+            Await.untilTrue(Await.TIMEOUT, node::tail, () -> {
+                node.tryCommand("xmpp", "user", "del", jid);
+                return !node.command("xmpp", "user", "list").contains(jid);
+            });
+        }
     }
 
     private static String xmpp(Object... words) throws IOException, InterruptedException {
@@ -111,6 +121,11 @@ final class MigrationIT {
         users.verifyRoomAndPreferences(node);
     }
 
+    private static void verifyGroup() throws IOException, InterruptedException {
+        String group = xmpp("group", "show", "Team");
+        assertTrue(group.contains("alice@" + TestCluster.DOMAIN), group);
+    }
+
     @Test
     void prosodyAndThenAnExportOfTrestle() throws Exception {
         try (FormerServer prosody = FormerServer.prosody(directory)) {
@@ -122,9 +137,10 @@ final class MigrationIT {
         users.verifyBlockListAndOfflineMessage(node);
 
         deleteEverything();
-        assertCounts(xmpp("import", export, "--json"), "accounts=3", "skipped=0");
+        assertCounts(xmpp("import", export, "--json"), "accounts=3", "rooms=1", "skipped=0");
         users.verifyAccounts(node);
         users.verifyPepAndArchive(node);
+        users.verifyRoomAndPreferences(node);
         users.verifyBlockListAndOfflineMessage(node);
 
         deleteEverything();
@@ -157,6 +173,7 @@ final class MigrationIT {
             ejabberd.command("dump", "{\"file\":\"" + dump + "\"}");
         }
         importCompletely(dump);
+        verifyGroup();
         users.verifyBlockListAndOfflineMessage(node);
 
         deleteEverything();
@@ -177,6 +194,7 @@ final class MigrationIT {
                     Shell.run("sqlite3", "-json", directory + "/ejabberd.db", "select * from " + table));
         }
         importCompletely(tables);
+        verifyGroup();
         users.verifyBlockListAndOfflineMessage(node);
     }
 

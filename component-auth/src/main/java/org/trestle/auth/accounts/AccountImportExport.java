@@ -37,8 +37,21 @@ public final class AccountImportExport {
      *
      * @param password the password in plain text, or null; it takes precedence over {@code keys}
      * @param keys at most one key for each hash function, in any order
+     * @param alternateKeys the keys of the password's second form ({@link ScramKeys#alternate}), or none
+     * @param disabled whether the account is disabled from the start
      */
-    public record Entry(String jid, @Nullable String password, List<ScramKey> keys) {
+    public record Entry(
+            String jid,
+            @Nullable String password,
+            List<ScramKey> keys,
+            List<ScramKey> alternateKeys,
+            boolean disabled,
+            boolean admin) {
+        /** Describes an enabled account that is not an administrator. */
+        public Entry(String jid, @Nullable String password, List<ScramKey> keys) {
+            this(jid, password, keys, List.of(), false, false);
+        }
+
         @Override
         public String toString() {
             return "Entry[" + jid + "]";
@@ -61,7 +74,8 @@ public final class AccountImportExport {
     public record Result(String jid, Outcome outcome, String reason) {}
 
     /** An entry after validation. {@code keys} is null unless the account is to be written. */
-    private record Checked(Result result, @Nullable ScramKeys keys) {}
+    private record Checked(
+            Entry entry, Result result, @Nullable ScramKeys keys) {}
 
     private final Tables tables;
     private final DeletedAccountTombstones deletedNames;
@@ -109,17 +123,24 @@ public final class AccountImportExport {
         return row == null ? List.of() : AccountRow.decode(row).keys().all();
     }
 
+    /** Returns the keys of the second form of an account's password. The list is empty for most passwords. */
+    public List<ScramKey> alternateKeys(String jid) {
+        ScramKeys alternate = AlternateScramKeyStore.with(ScramKeys.from(keys(jid)), tables, jid)
+                .alternate();
+        return alternate == null ? List.of() : alternate.all();
+    }
+
     private Checked check(Entry entry, boolean derive) {
         String jid = entry.jid();
         try {
             jid = CredentialNormalizer.bareJid(jid);
             if (tables.get(ReplicatedAccountStore.TABLE, domains.checked(jid)) != null) {
-                return new Checked(new Result(jid, Outcome.EXISTS, ""), null);
+                return new Checked(entry, new Result(jid, Outcome.EXISTS, ""), null);
             }
             Result created = new Result(jid, Outcome.CREATED, "");
             if (entry.password() != null) {
                 String password = CredentialNormalizer.password(entry.password());
-                return new Checked(created, derive ? derivation.derive(password) : null);
+                return new Checked(entry, created, derive ? derivation.derive(password) : null);
             }
             ScramKeys keys = ScramKeys.from(entry.keys());
             if (!keys.isComplete() && featureLevel.getAsInt() < Cluster.LEVEL_STORE_AND_QUOTAS) {
@@ -127,9 +148,12 @@ public final class AccountImportExport {
                         "a member of the cluster is too old for accounts that lack some SCRAM"
                                 + " keys; upgrade all nodes first");
             }
-            return new Checked(created, keys);
+            return new Checked(
+                    entry,
+                    created,
+                    entry.alternateKeys().isEmpty() ? keys : keys.withAlternate(ScramKeys.from(entry.alternateKeys())));
         } catch (IllegalArgumentException invalid) {
-            return new Checked(new Result(jid, Outcome.REFUSED, String.valueOf(invalid.getMessage())), null);
+            return new Checked(entry, new Result(jid, Outcome.REFUSED, String.valueOf(invalid.getMessage())), null);
         }
     }
 
@@ -159,7 +183,7 @@ public final class AccountImportExport {
             } else if (tables.get(ReplicatedAccountStore.TABLE, jid) != null || !added.add(jid)) {
                 results.add(new Result(jid, Outcome.EXISTS, ""));
             } else {
-                add(builder, jid, each.keys());
+                add(builder, jid, each.keys(), each.entry());
                 results.add(each.result());
             }
         }
@@ -170,14 +194,20 @@ public final class AccountImportExport {
     }
 
     /** Adds an account, and deletes the rows that a former account of this name has left behind. */
-    private void add(Change.Builder change, String jid, ScramKeys keys) {
+    private void add(Change.Builder change, String jid, ScramKeys keys, Entry entry) {
         long identity = AccountIdentity.create(featureLevel.getAsInt());
-        change.put(ReplicatedAccountStore.TABLE, jid, new AccountRow(false, keys).encode(identity), Change.ABSENT);
+        change.put(
+                ReplicatedAccountStore.TABLE, jid, new AccountRow(entry.admin(), keys).encode(identity), Change.ABSENT);
         DeletedAccountTombstones.requireClean(change, jid);
         for (Row leftover : new AccountData(tables).of(jid)) {
-            if (!leftover.table().equals(AlternateScramKeyStore.TABLE)) {
+            boolean replaced = leftover.table().equals(AlternateScramKeyStore.TABLE)
+                    || (entry.disabled() && leftover.table().equals(AccountStatus.TABLE));
+            if (!replaced) {
                 change.delete(leftover.table(), leftover.key());
             }
+        }
+        if (entry.disabled()) {
+            change.put(AccountStatus.TABLE, jid, new AccountStatus(true, null).encode());
         }
         AlternateScramKeyStore.write(change, jid, keys, tables);
     }

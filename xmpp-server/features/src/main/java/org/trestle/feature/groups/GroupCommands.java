@@ -250,7 +250,7 @@ public final class GroupCommands {
         Affiliation affiliation =
                 Affiliation.valueOf(PageOptions.choice(request, "--affiliation", RoomAffiliation.OWNER)
                         .name());
-        PersistentRoomImporter rooms = new PersistentRoomImporter(cluster.tables(), new SecureRandom());
+        PersistentRoomImporter rooms = new PersistentRoomImporter(cluster, new SecureRandom());
         Room room = rooms.find(address);
         boolean created = room == null && createRoom(rooms, address, group);
         if (room != null && !room.config().persistent()) {

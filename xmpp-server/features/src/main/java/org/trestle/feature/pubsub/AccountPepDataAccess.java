@@ -192,6 +192,13 @@ public final class AccountPepDataAccess {
             }
             return;
         }
+        // An export has both forms of a vCard. Publishing the same vCard4 again would discard the vcard-temp element,
+        // with the properties that only it can express.
+        if (name.equals(PubSubNamespaces.VCARD4)
+                && items.size() == 1
+                && Objects.equals(items.get(0).payload(), AccountVCard.readVCard4(transaction, node -> true))) {
+            return;
+        }
         long now = transaction.nowMillis();
         NodeRepository nodes = NodeRepository.personal(transaction);
         nodes.publish(

@@ -27,15 +27,27 @@ public final class RosterImportExport {
 
     private static final RosterLimits LIMITS = RosterLimits.DEFAULT;
 
+    private final Tables tables;
     private final RosterStore rosters;
 
     public RosterImportExport(Tables tables) {
+        this.tables = tables;
         rosters = new RosterStore(tables, LIMITS, new RosterMeters(new SimpleMeterRegistry()));
     }
 
     /** Returns the {@code item} elements of the roster. */
     public List<Element> items(BareJid account) {
         return rosters.of(account).roster().contacts().stream()
+                .filter(Contact::listed)
+                .map(Contact::item)
+                .toList();
+    }
+
+    /** Returns the {@code item} elements without what groups have added. */
+    public List<Element> ownItems(BareJid account) {
+        return SharedRosterStore.ownContacts(
+                        tables, account, rosters.of(account).roster())
+                .stream()
                 .filter(Contact::listed)
                 .map(Contact::item)
                 .toList();

@@ -103,6 +103,17 @@ public final class SharedRosterStore {
                 .build();
     }
 
+    /** Returns the contacts of a roster as they would be if the account left all groups. */
+    static List<Contact> ownContacts(Tables tables, BareJid account, Roster roster) {
+        Map<BareJid, Grant> grants = decode(tables.get(TABLE, account.toString()));
+        return roster.contacts().stream()
+                .map(contact -> {
+                    Grant grant = contact.jid() instanceof BareJid jid ? grants.get(jid) : null;
+                    return grant == null ? contact : withdraw(contact, grant);
+                })
+                .toList();
+    }
+
     private static Grant grant(Contact contact, @Nullable Grant former, SharedContact shared) {
         // Record only the groups that the user has not assigned to the contact. The recorded groups are removed when
         // the contact is no longer shared, and the user's own groups must remain.

@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 import org.trestle.operations.migration.source.ImportedPepNode;
@@ -40,7 +41,8 @@ final class AccountRecordBuffer implements AutoCloseable {
                 services.blockLists(),
                 services.offlineMessages(),
                 services.archivePreferences(),
-                services.content(MigrationDependencies.pool(2)));
+                services.content(MigrationDependencies.pool(2)),
+                ConcurrentHashMap.newKeySet());
     }
 
     void add(

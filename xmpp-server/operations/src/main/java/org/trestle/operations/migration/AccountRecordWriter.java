@@ -38,6 +38,9 @@ final class AccountRecordWriter {
     /**
      * The stores for rosters, block lists and other account data that an import writes to. All writers of one import
      * share them.
+     *
+     * @param refusedNodes the accounts and names of the PEP nodes that could not be created. Their items must not be
+     *     published, because that would create the node with the default access model.
      */
     record Targets(
             Store store,
@@ -45,7 +48,8 @@ final class AccountRecordWriter {
             BlockListImportExport blockLists,
             OfflineMessageImportExport offline,
             ArchivePrefsImportExport preferences,
-            AccountPepDataAccess content) {}
+            AccountPepDataAccess content,
+            Set<List<String>> refusedNodes) {}
 
     private final Targets targets;
     private final MigrationReport report;
@@ -158,12 +162,17 @@ final class AccountRecordWriter {
                     .map(record -> new PublishedItem(record.id(), account, 0, record.content()))
                     .toList();
             AccountRecord first = node.getValue().get(0);
-            store(
-                    "the PEP node " + node.getKey(),
-                    node.getValue(),
-                    first.kind() == MigratedRecordType.PEP_NODES
-                            ? putNode(first, items)
-                            : targets.content().putItems(account, node.getKey(), items));
+            String what = "the PEP node " + node.getKey();
+            List<String> key = List.of(account.toString(), node.getKey());
+            if (first.kind() == MigratedRecordType.PEP_NODES) {
+                if (!store(what, node.getValue(), putNode(first, items))) {
+                    targets.refusedNodes().add(key);
+                }
+            } else if (targets.refusedNodes().contains(key)) {
+                report.skipped("items of " + what + " of " + account, "the node was not imported");
+            } else {
+                store(what, node.getValue(), targets.content().putItems(account, node.getKey(), items));
+            }
         }
     }
 
@@ -179,10 +188,12 @@ final class AccountRecordWriter {
                 .putNode(account, node.name(), DataForm.read(record.content()), affiliations, subscribers, items);
     }
 
-    private void store(String what, List<AccountRecord> written, CompletionStage<?> stage) throws ConsoleException {
-        if (succeeds(what, stage)) {
+    private boolean store(String what, List<AccountRecord> written, CompletionStage<?> stage) throws ConsoleException {
+        boolean stored = succeeds(what, stage);
+        if (stored) {
             written.forEach(this::imported);
         }
+        return stored;
     }
 
     private void imported(AccountRecord record) {

@@ -12,14 +12,19 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.trestle.auth.accounts.Account;
 import org.trestle.auth.scram.ScramKey;
+import org.trestle.feature.groups.Group;
+import org.trestle.feature.groups.GroupStore;
 import org.trestle.feature.pubsub.AccountPepDataAccess;
 import org.trestle.feature.pubsub.model.PubSubNode;
 import org.trestle.feature.roster.RosterImportExport;
 import org.trestle.operations.migration.source.ImportXmlElements;
+import org.trestle.operations.migration.source.ImportedGroup;
+import org.trestle.operations.migration.xep0227.GroupElements;
 import org.trestle.operations.migration.xep0227.Xep0227Source;
 import org.trestle.protocol.form.DataForm;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.xml.Attribute;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.XmlWriter;
 import org.trestle.runtime.console.Await;
@@ -30,7 +35,7 @@ import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
 import org.trestle.xmpp.archive.ArchivePayload;
 
-/** Writes the accounts and their data as one XEP-0227 document. It holds one account's PEP data, or one page of its archive, in memory. */
+/** Writes the accounts, their data, the rooms and the groups as one XEP-0227 document. It holds one account's PEP data, or one page of its archive, in memory. */
 final class Exporter {
     private static final String PUBSUB = "http://jabber.org/protocol/pubsub";
     private static final String PUBSUB_OWNER = PUBSUB + "#owner";
@@ -51,33 +56,78 @@ final class Exporter {
     }
 
     void run() throws IOException, ConsoleException {
-        Map<String, List<BareJid>> byDomain = new TreeMap<>();
+        Map<String, List<Account>> byDomain = new TreeMap<>();
         for (Account account : services.accounts().list()) {
-            if (account.status().disabled() || account.status().expiry() != null) {
-                report.skipped(account.jid(), "the format cannot mark an account as disabled or temporary");
+            if (account.status().expiry() != null) {
+                report.skipped(account.jid(), "temporary accounts are not exported");
             } else {
-                BareJid jid = BareJid.of(account.jid());
-                byDomain.computeIfAbsent(jid.domain(), domain -> new ArrayList<>())
-                        .add(jid);
+                byDomain.computeIfAbsent(BareJid.of(account.jid()).domain(), domain -> new ArrayList<>())
+                        .add(account);
             }
         }
         out.write("<?xml version='1.0' encoding='UTF-8'?>\n<server-data xmlns='" + Xep0227Source.NAMESPACE + "'>\n");
-        for (Map.Entry<String, List<BareJid>> domain : byDomain.entrySet()) {
-            out.write("<host" + XmlWriter.attribute("jid", domain.getKey()) + ">\n");
-            for (BareJid account : domain.getValue()) {
-                user(account);
-            }
-            out.write("</host>\n");
+        for (Map.Entry<String, List<Account>> domain : byDomain.entrySet()) {
+            host("host", Xep0227Source.NAMESPACE, domain.getKey(), domain.getValue(), false);
         }
+        // The extensions come last, because another server may stop at the first element that it does not know.
+        for (Map.Entry<String, List<Account>> domain : byDomain.entrySet()) {
+            host(Xep0227Source.DISABLED_HOST, Xep0227Source.EXTENSION, domain.getKey(), domain.getValue(), true);
+        }
+        new RoomExport(services, report, out).run();
+        groups();
         out.write("</server-data>\n");
+        ExportOmissions.report(services.cluster().tables(), report);
     }
 
-    private void user(BareJid account) throws IOException, ConsoleException {
-        out.write("<user" + XmlWriter.attribute("name", account.local()) + ">\n");
-        for (ScramKey key : services.credentials().keys(account.toString())) {
-            write(credentials(key));
+    /** Writes either the enabled or the disabled accounts of a domain. */
+    private void host(String tag, String namespace, String domain, List<Account> accounts, boolean disabled)
+            throws IOException, ConsoleException {
+        List<Account> selected = accounts.stream()
+                .filter(account -> account.status().disabled() == disabled)
+                .toList();
+        if (!selected.isEmpty()) {
+            out.write("<" + tag + XmlWriter.attribute("xmlns", namespace) + XmlWriter.attribute("jid", domain) + ">\n");
+            for (Account account : selected) {
+                user(account);
+            }
+            out.write("</" + tag + ">\n");
         }
-        section(MigratedRecordType.CONTACTS, Element.of("query", ImportXmlElements.ROSTER), rosters.items(account));
+    }
+
+    private void groups() throws IOException {
+        GroupStore groups = new GroupStore(services.cluster());
+        Map<String, Map<String, String>> rooms = services.groups().roomsByGroupId();
+        for (Group group : groups.list()) {
+            if (group.directory() != null) {
+                report.skipped(
+                        "the group " + group.qualifiedName() + " and its affiliations with rooms",
+                        "its LDAP directory defines it");
+            } else {
+                write(GroupElements.of(new ImportedGroup(
+                        group.name(),
+                        group.description(),
+                        group.sharedRoster(),
+                        groups.members(group),
+                        null,
+                        rooms.getOrDefault(group.id(), Map.of()))));
+                report.add(MigratedRecordType.GROUPS, 1);
+            }
+        }
+    }
+
+    private void user(Account stored) throws IOException, ConsoleException {
+        BareJid account = BareJid.of(stored.jid());
+        out.write("<user" + XmlWriter.attribute("name", account.local()) + ">\n");
+        for (ScramKey key : services.credentials().keys(stored.jid())) {
+            write(credentials("scram-credentials", Xep0227Source.SCRAM, key));
+        }
+        for (ScramKey key : services.credentials().alternateKeys(stored.jid())) {
+            write(credentials("alternate-credentials", Xep0227Source.EXTENSION, key));
+        }
+        if (stored.admin()) {
+            write(Element.of("administrator", Xep0227Source.EXTENSION).build());
+        }
+        roster(account);
         each(MigratedRecordType.SUBSCRIPTION_REQUESTS, rosters.requests(account));
         blockList(account);
         each(MigratedRecordType.VCARDS, await(content.vCard(account)).stream().toList());
@@ -101,15 +151,29 @@ final class Exporter {
         report.progress();
     }
 
-    private static Element credentials(ScramKey key) {
+    private static Element credentials(String name, String namespace, ScramKey key) {
         Base64.Encoder base64 = Base64.getEncoder();
-        return Element.of("scram-credentials", Xep0227Source.SCRAM)
+        Element parts = Element.of(name, Xep0227Source.SCRAM)
                 .attribute("mechanism", key.hash().mechanism())
                 .child("iter-count", Integer.toString(key.iterations()))
                 .child("salt", base64.encodeToString(key.salt()))
                 .child("server-key", base64.encodeToString(key.serverKey()))
                 .child("stored-key", base64.encodeToString(key.storedKey()))
                 .build();
+        return new Element(namespace, name, parts.attributes(), parts.content());
+    }
+
+    private void roster(BareJid account) throws IOException {
+        List<Element> all = rosters.items(account);
+        List<Element> own = rosters.ownItems(account);
+        Element.Builder query = Element.of("query", ImportXmlElements.ROSTER);
+        if (!own.equals(all)) {
+            all.forEach(query::child);
+            write(query.attribute(new Attribute(Xep0227Source.EXTENSION, Xep0227Source.OWN_ROSTER, "follows"))
+                    .build());
+            query = Element.of(Xep0227Source.OWN_ROSTER, Xep0227Source.EXTENSION);
+        }
+        section(MigratedRecordType.CONTACTS, query, own);
     }
 
     /**
@@ -162,6 +226,7 @@ final class Exporter {
             each.items().forEach(item -> items.child(item.element(PUBSUB, node, true)));
             published.child(items.build());
             report.add(MigratedRecordType.PEP_ITEMS, each.items().size());
+            report.leftOut("PEP items", "publishers and times of publication");
         }
         write(owner.build());
         write(published.build());
@@ -219,7 +284,7 @@ final class Exporter {
     }
 
     private void write(Element element) throws IOException {
-        out.write(XmlWriter.text(element, Xep0227Source.NAMESPACE));
+        out.write(XmlWriter.text(element, ""));
         out.write('\n');
     }
 

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.trestle.operations.migration.ejabberd.EjabberdSqlSource;
 import org.trestle.operations.migration.ejabberd.MnesiaDumpSource;
+import org.trestle.operations.migration.prosody.ProsodyGroupsFile;
 import org.trestle.operations.migration.prosody.ProsodySource;
 import org.trestle.operations.migration.source.ImportSource;
 import org.trestle.operations.migration.source.InputFiles;
@@ -18,7 +19,7 @@ import org.trestle.runtime.shell.ConsoleException;
 final class ImportFormats {
     private static final int SNIFFED_BYTES = 1024;
     private static final String FORMATS =
-            "\"xmpp import\" reads an XEP-0227 file, a directory of such files, Prosody's data directory, a file written by \"ejabberdctl dump\", or a directory with ejabberd's SQL tables as JSON";
+            "\"xmpp import\" reads an XEP-0227 file, a directory of such files, Prosody's data directory or groups file, a file written by \"ejabberdctl dump\", or a directory with ejabberd's SQL tables as JSON";
 
     private ImportFormats() {}
 
@@ -37,10 +38,13 @@ final class ImportFormats {
     private static ImportSource ofFile(InputFiles files, String name) throws IOException, ConsoleException {
         String start = start(files, name);
         if (start.startsWith("<")) {
-            return new Xep0227Source(files, List.of(name));
+            return new Xep0227Source(files, List.of(name), List.of());
         }
         if (start.startsWith("{tables,")) {
             return new MnesiaDumpSource(files, name);
+        }
+        if (start.matches("\\[[^{\"]*?].*@.*")) {
+            return new ProsodyGroupsFile(files, name);
         }
         throw new ConsoleException(CommandFileResult.name(name)
                 + (start.isEmpty() ? " is empty; " : " has an unknown format; ")
@@ -64,16 +68,19 @@ final class ImportFormats {
             return prosody;
         }
         List<String> documents = new ArrayList<>();
+        List<String> others = new ArrayList<>();
         for (String entry : entries) {
             // Skip XML files whose root is <host> or <user>; they are fragments that a complete XEP-0227 document
             // includes.
             if (entry.endsWith(".xml") && !start(files, name + "/" + entry).matches("(<\\?.*?\\?>)?<(host|user).*")) {
                 documents.add(name + "/" + entry);
+            } else {
+                others.add(name + "/" + entry);
             }
         }
         if (documents.isEmpty()) {
             throw new ConsoleException("the directory " + name + " holds no data in a known format; " + FORMATS);
         }
-        return new Xep0227Source(files, documents);
+        return new Xep0227Source(files, documents, others);
     }
 }

@@ -2,26 +2,23 @@ package org.trestle.operations.migration;
 
 import java.io.IOException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.accounts.AccountImportExport;
-import org.trestle.auth.scram.ScramKey;
-import org.trestle.feature.pubsub.model.PubSubLimits;
-import org.trestle.feature.pubsub.model.PubSubNamespaces;
 import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.ImportSource;
+import org.trestle.operations.migration.source.ImportXmlElements;
+import org.trestle.operations.migration.source.ImportedAccount;
+import org.trestle.operations.migration.source.ImportedGroup;
 import org.trestle.operations.migration.source.ImportedPepNode;
 import org.trestle.operations.migration.source.ImportedRoom;
-import org.trestle.protocol.form.DataForm;
-import org.trestle.protocol.form.Field;
+import org.trestle.operations.migration.source.ImportedRoomMessage;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.xml.Attribute;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.XmlWriter;
 import org.trestle.runtime.console.Await;
@@ -32,36 +29,18 @@ import org.trestle.runtime.shell.ConsoleException;
  * so waiting for commits applies backpressure to the reading.
  */
 final class Importer implements ImportSink, AutoCloseable {
-    /**
-     * The PEP node options that are imported, chiefly those for access control and item retention. Other options get
-     * their default values, because their spelling varies too much between servers.
-     */
-    private static final Set<String> NODE_OPTIONS = Set.of(
-            "pubsub#access_model",
-            "pubsub#publish_model",
-            "pubsub#max_items",
-            "pubsub#persist_items",
-            "pubsub#roster_groups_allowed",
-            "pubsub#send_last_published_item",
-            "pubsub#notify_delete",
-            "pubsub#notify_retract",
-            "pubsub#title");
-
-    /** ejabberd records the ban of an account in that account's private XML. */
-    private static final String EJABBERD_BAN = "jabber:ejabberd:banned";
+    private static final Set<String> SUBSCRIPTIONS = Set.of("none", "to", "from", "both");
+    private static final Set<String> ARCHIVE_RULES = Set.of("always", "never", "roster");
 
     private final MigrationDependencies services;
     private final MigrationReport report;
     private final boolean dryRun;
     private final Set<String> domains;
-    private final AccountImportExport credentials;
+    private final AccountCreator accounts;
     private final RoomImport rooms;
+    private final GroupImport groups;
     private final ArchiveImport archives;
     private final AccountRecordBuffer records;
-    private final List<AccountImportExport.Entry> newAccounts = new ArrayList<>();
-
-    /** The accounts that a dry run would have created. */
-    private final Set<String> previewed = new HashSet<>();
 
     /**
      * The unknown accounts and rooms whose data has already been reported as skipped, so that each is reported only
@@ -69,20 +48,22 @@ final class Importer implements ImportSink, AutoCloseable {
      */
     private final Set<BareJid> unknownOwners = new HashSet<>();
 
-    Importer(MigrationDependencies services, MigrationReport report, boolean dryRun) {
+    /** @param ignoreUnknown whether an unknown setting is assumed not to restrict its account or room */
+    Importer(MigrationDependencies services, MigrationReport report, boolean dryRun, boolean ignoreUnknown) {
         this.services = services;
         this.report = report;
         this.dryRun = dryRun;
         this.domains = Set.copyOf(services.settings().domainNames());
-        this.credentials = services.credentials();
-        this.rooms = new RoomImport(services, report, dryRun);
+        this.accounts = new AccountCreator(services, report, dryRun, ignoreUnknown);
+        this.rooms = new RoomImport(services, report, dryRun, ignoreUnknown);
+        this.groups = new GroupImport(services, accounts, rooms, report, dryRun);
         this.archives = new ArchiveImport(services.store(), dryRun);
         this.records = new AccountRecordBuffer(services, report, dryRun);
     }
 
     void run(ImportSource source) throws IOException, ConsoleException {
         source.readOwners(this);
-        createAccounts();
+        accounts.flush();
         source.readData(this);
         records.flush();
         archives.finish();
@@ -96,7 +77,8 @@ final class Importer implements ImportSink, AutoCloseable {
     }
 
     @Override
-    public void account(BareJid account, @Nullable String password, List<ScramKey> keys) throws ConsoleException {
+    public void account(ImportedAccount imported) throws ConsoleException {
+        BareJid account = imported.jid();
         if (!domains.contains(account.domain())) {
             unknownOwners.add(account);
             skipped(
@@ -105,38 +87,11 @@ final class Importer implements ImportSink, AutoCloseable {
                             + "; add it with \"xmpp domain\" or \"xmpp multi_domain add\" first");
             return;
         }
-        newAccounts.add(new AccountImportExport.Entry(
-                account.toString(), password == null || password.isEmpty() ? null : password, keys));
-        if (newAccounts.size() == AccountImportExport.MAX_BATCH_ACCOUNTS) {
-            createAccounts();
-        }
-    }
-
-    private void createAccounts() throws ConsoleException {
-        List<AccountImportExport.Entry> entries = List.copyOf(newAccounts);
-        newAccounts.clear();
-        List<AccountImportExport.Result> results = dryRun || entries.isEmpty()
-                ? entries.stream().map(credentials::preview).toList()
-                : Await.done(credentials.create(entries), Await.CHANGE_TIMEOUT);
-        for (int i = 0; i < results.size(); i++) {
-            AccountImportExport.Result result = results.get(i);
-            if (result.outcome() == AccountImportExport.Outcome.REFUSED) {
-                skipped(result.jid(), result.reason());
-            } else if (result.outcome() == AccountImportExport.Outcome.EXISTS
-                    || (dryRun && !previewed.add(result.jid()))) {
-                report.alreadyPresent();
-            } else {
-                report.add(MigratedRecordType.ACCOUNTS, 1);
-                if (entries.get(i).password() == null && entries.get(i).keys().isEmpty()) {
-                    skipped("the password of " + result.jid(), "the input has none; set one with \"xmpp user passwd\"");
-                }
-            }
-        }
+        accounts.add(imported);
     }
 
     private boolean exists(BareJid account) {
-        return isKnown(
-                account, services.accounts().exists(account.toString()) || previewed.contains(account.toString()));
+        return isKnown(account, accounts.exists(account.toString()));
     }
 
     private boolean isKnown(BareJid owner, boolean known) {
@@ -168,14 +123,18 @@ final class Importer implements ImportSink, AutoCloseable {
 
     @Override
     public void contact(BareJid account, Element item) throws ConsoleException {
-        if (!item.name().equals("item")) {
-            throw new IllegalArgumentException("a roster consists of items");
+        String subscription = item.attribute("subscription");
+        if (subscription != null && !SUBSCRIPTIONS.contains(subscription)) {
+            throw new IllegalArgumentException("the subscription state " + subscription + " is unknown");
         }
         add(account, MigratedRecordType.CONTACTS, item);
     }
 
     @Override
     public void subscriptionRequest(BareJid account, Element presence) throws ConsoleException {
+        if (!"subscribe".equals(presence.attribute("type"))) {
+            throw new IllegalArgumentException("the presence is not a subscription request");
+        }
         add(account, MigratedRecordType.SUBSCRIPTION_REQUESTS, presence);
     }
 
@@ -190,19 +149,22 @@ final class Importer implements ImportSink, AutoCloseable {
     }
 
     @Override
-    public void vCard(BareJid account, Element vCard) throws ConsoleException {
-        add(account, MigratedRecordType.VCARDS, vCard);
+    public void vCard(BareJid owner, Element vCard) throws ConsoleException {
+        if (rooms.contains(owner)) {
+            rooms.addVCard(owner, vCard);
+        } else {
+            add(owner, MigratedRecordType.VCARDS, vCard);
+        }
     }
 
     @Override
     public void privateXml(BareJid account, Element element) throws ConsoleException {
-        if (!element.namespace().equals(EJABBERD_BAN)) {
+        if (!element.namespace().equals(ImportXmlElements.EJABBERD_BAN)) {
             add(account, MigratedRecordType.PRIVATE_XML, element);
-        } else if (!element.children().isEmpty() && exists(account)) {
-            // The record is not stored, because it may contain the password. Lifting a ban leaves an empty element.
-            if (!dryRun) {
-                Await.done(services.accounts().enable(account.toString(), false), Await.CHANGE_TIMEOUT);
-            }
+        } else if (ImportXmlElements.isBan(element) && exists(account)) {
+            // The record is not stored, because it may contain the password. The account is already disabled, unless
+            // the input lacks it, as it does if ejabberd took its accounts from LDAP.
+            accounts.disable(account.toString());
             skipped(
                     "the details of the ban of " + account,
                     "the account " + (dryRun ? "would be" : "is") + " disabled instead");
@@ -211,31 +173,8 @@ final class Importer implements ImportSink, AutoCloseable {
 
     @Override
     public void pepNode(BareJid account, ImportedPepNode node) throws ConsoleException {
-        // Parse the JIDs now only to validate them, so that an invalid one is reported with its position in the input.
-        node.affiliations().keySet().forEach(Jid::of);
-        node.subscribers().forEach(Jid::of);
-        List<Field> fields = new ArrayList<>();
-        new TreeMap<>(node.options()).forEach((name, values) -> {
-            if (NODE_OPTIONS.contains(name)
-                    && !values.isEmpty()
-                    && !values.get(0).isEmpty()) {
-                fields.add(Field.result(
-                        name, name.equals("pubsub#max_items") ? List.of(itemLimit(values.get(0))) : values));
-            }
-        });
-        add(
-                account,
-                MigratedRecordType.PEP_NODES,
-                DataForm.of(DataForm.Type.SUBMIT, PubSubNamespaces.NODE_CONFIG, null, null, fields)
-                        .element(),
-                node,
-                "");
-    }
-
-    private static String itemLimit(String value) {
-        return value.matches("[1-9][0-9]{0,8}") && Integer.parseInt(value) <= PubSubLimits.MAX_ITEMS_PER_NODE
-                ? value
-                : "max";
+        PepNodeConverter converter = new PepNodeConverter(report, account, node);
+        add(account, MigratedRecordType.PEP_NODES, converter.form(), converter.withValidMembers(), "");
     }
 
     @Override
@@ -250,7 +189,21 @@ final class Importer implements ImportSink, AutoCloseable {
 
     @Override
     public void archivePreferences(BareJid account, Element preferences) throws ConsoleException {
-        add(account, MigratedRecordType.ARCHIVE_PREFERENCES, preferences);
+        String rule = String.valueOf(preferences.attribute("default"));
+        boolean known = ARCHIVE_RULES.contains(rule);
+        if (!known) {
+            skipped("the archive preference " + rule + " of " + account, "it is unknown, so never is used");
+        }
+        add(
+                account,
+                MigratedRecordType.ARCHIVE_PREFERENCES,
+                known
+                        ? preferences
+                        : new Element(
+                                preferences.namespace(),
+                                preferences.name(),
+                                List.of(new Attribute("default", "never")),
+                                preferences.content()));
     }
 
     @Override
@@ -271,13 +224,26 @@ final class Importer implements ImportSink, AutoCloseable {
     }
 
     @Override
-    public void roomMessage(
-            BareJid room, String id, Instant time, String nickname, @Nullable Jid sender, Element message)
-            throws ConsoleException {
+    public void roomMessage(BareJid room, ImportedRoomMessage message) throws ConsoleException {
         if (isKnown(room, rooms.contains(room))) {
-            archives.add(rooms.message(room, id, time, nickname, sender, message));
+            archives.add(rooms.message(room, message));
             report.add(MigratedRecordType.ROOM_MESSAGES, 1);
         }
+    }
+
+    @Override
+    public void group(ImportedGroup group) throws ConsoleException {
+        groups.add(group);
+    }
+
+    @Override
+    public void skippedField(String kind, String field, Supplier<String> position) {
+        report.skippedField(kind, field, position);
+    }
+
+    @Override
+    public void leftOut(String kind, String name) {
+        report.leftOut(kind, name);
     }
 
     @Override

@@ -16,7 +16,8 @@ enum MigratedRecordType {
     ARCHIVED_MESSAGES("Archived messages"),
     OFFLINE_MESSAGES("Offline messages"),
     ROOMS("Rooms"),
-    ROOM_MESSAGES("Room messages");
+    ROOM_MESSAGES("Room messages"),
+    GROUPS("Groups");
 
     private final String label;
 

@@ -49,14 +49,14 @@ public final class MigrationCommands implements Subsystem {
         return List.of(
                 CommandDefinition.change(
                         "xmpp import",
-                        "<file> [--dry-run] [--domain DOMAIN]",
-                        "imports accounts, their data and rooms from XEP-0227, Prosody or ejabberd",
+                        "<file> [--dry-run] [--domain DOMAIN] [--ignore-unknown]",
+                        "imports accounts, their data, rooms and groups from XEP-0227, Prosody or ejabberd",
                         MigrationReport.FIELDS,
                         MigrationCommands::importData),
                 CommandDefinition.change(
                         "xmpp export",
                         "<file> [--force]",
-                        "writes all accounts and their data to an XEP-0227 file",
+                        "writes all accounts, their data, rooms and groups to an XEP-0227 file",
                         MigrationReport.FIELDS,
                         MigrationCommands::exportData));
     }
@@ -79,7 +79,7 @@ public final class MigrationCommands implements Subsystem {
                 Objects.requireNonNullElse(services.settings().domain(), ""));
         MigrationReport report = new MigrationReport(request);
         begin();
-        try (Importer importer = new Importer(services, report, dryRun)) {
+        try (Importer importer = new Importer(services, report, dryRun, request.has("--ignore-unknown"))) {
             ImportSource source = ImportFormats.detect(new InputFiles(request.terminal()), request.argument(0), domain);
             try {
                 importer.run(source);
@@ -115,7 +115,7 @@ public final class MigrationCommands implements Subsystem {
             new Exporter(services, report, out).run();
             out.flush();
             return report.finish("exported to " + CommandFileResult.name(file.finish())
-                    + ", which contains password hashes and private messages but no rooms");
+                    + ", which contains password hashes and private messages");
         } finally {
             running.release();
         }

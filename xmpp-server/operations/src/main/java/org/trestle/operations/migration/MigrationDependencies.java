@@ -12,6 +12,7 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
 import org.trestle.feature.blocking.BlockListImportExport;
+import org.trestle.feature.groups.GroupImportExport;
 import org.trestle.feature.mam.ArchivePrefsImportExport;
 import org.trestle.feature.muc.maintenance.PersistentRoomImporter;
 import org.trestle.feature.offline.OfflineMessageImportExport;
@@ -49,7 +50,11 @@ public record MigrationDependencies(
     }
 
     PersistentRoomImporter rooms() {
-        return new PersistentRoomImporter(cluster.tables(), random);
+        return new PersistentRoomImporter(cluster, random);
+    }
+
+    GroupImportExport groups() {
+        return new GroupImportExport(cluster);
     }
 
     AccountPepDataAccess content(Executor executor) {

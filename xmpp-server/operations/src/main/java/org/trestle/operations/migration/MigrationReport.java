@@ -1,14 +1,20 @@
 package org.trestle.operations.migration;
 
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
@@ -26,6 +32,7 @@ final class MigrationReport {
 
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
     private static final int MAX_LINE_CHARS = 500;
+    private static final int MAX_PENDING_FIELDS = 1000;
     private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}]");
 
     private final ConsoleRequest request;
@@ -36,6 +43,14 @@ final class MigrationReport {
 
     /** The lines that {@link #progress} has yet to print. Only the command's own thread may use its terminal. */
     private final Queue<String> unprinted = new ConcurrentLinkedQueue<>();
+
+    /** The fields that were not imported, by their description. Only the command's own thread uses this map. */
+    private final Map<String, SkippedField> skippedFields = new LinkedHashMap<>();
+
+    /** The names of what is left out on purpose, by kind. Only the command's own thread uses this map. */
+    private final Map<String, Set<String>> leftOut = new TreeMap<>();
+
+    private record SkippedField(String firstPosition, AtomicLong records) {}
 
     private volatile String summary = "";
     private long lastProgressNanos = System.nanoTime();
@@ -52,7 +67,9 @@ final class MigrationReport {
         }
         return fields.with("Already present", "already_present", OutputSchema.NUMBER, report -> report.existing.get())
                 .with("Skipped", "skipped", OutputSchema.NUMBER, report -> report.skipped.get())
-                .with("skipped_records", OutputSchema.list(OutputSchema.TEXT), report -> List.copyOf(report.listed));
+                .with("skipped_records", OutputSchema.list(OutputSchema.TEXT), report -> List.copyOf(report.listed))
+                .optional(
+                        "Left out", "left_out", OutputSchema.column(OutputSchema.TEXT), MigrationReport::leftOutLines);
     }
 
     void add(MigratedRecordType kind, int records) {
@@ -74,6 +91,39 @@ final class MigrationReport {
             listed.add(line);
         }
         unprinted.add("skipped " + line);
+    }
+
+    /** Counts a field that is not imported. The report has one line for all records of a kind that have this field. */
+    void skippedField(String kind, String field, Supplier<String> position) {
+        if (skippedFields.size() == MAX_PENDING_FIELDS) {
+            reportSkippedFields();
+        }
+        skippedFields
+                .computeIfAbsent(
+                        "the field " + printable(field) + " in " + printable(kind),
+                        first -> new SkippedField(printable(position.get()), new AtomicLong()))
+                .records()
+                .incrementAndGet();
+    }
+
+    private void reportSkippedFields() {
+        skippedFields.forEach((what, field) -> skipped(
+                what + (field.records().get() == 1 ? " (" : " (" + field.records() + " times, first in ")
+                        + field.firstPosition() + ")",
+                "it or its value is unknown here, or has no equivalent"));
+        skippedFields.clear();
+    }
+
+    void leftOut(String kind, String name) {
+        leftOut.computeIfAbsent(kind, first -> new TreeSet<>()).add(name);
+    }
+
+    private @Nullable List<String> leftOutLines() {
+        return leftOut.isEmpty()
+                ? null
+                : leftOut.entrySet().stream()
+                        .map(each -> each.getKey() + ": " + String.join(", ", each.getValue()))
+                        .toList();
     }
 
     static String printable(String text) {
@@ -103,6 +153,7 @@ final class MigrationReport {
     }
 
     MigrationReport finish(String result) throws ConsoleException {
+        reportSkippedFields();
         progress();
         summary = skipped.get() == 0
                 ? result

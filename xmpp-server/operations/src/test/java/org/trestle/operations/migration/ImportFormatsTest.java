@@ -10,7 +10,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -29,12 +28,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.sim.LocalTables;
-import org.trestle.feature.muc.maintenance.PersistentRoomImporter;
 import org.trestle.feature.roster.RosterImportExport;
 import org.trestle.operations.migration.source.DamagedInputException;
 import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.ImportSource;
 import org.trestle.operations.migration.source.ImportXmlElements;
+import org.trestle.operations.migration.source.ImportedAccount;
 import org.trestle.operations.migration.source.ImportedRoom;
 import org.trestle.operations.migration.source.InputFiles;
 import org.trestle.protocol.jid.BareJid;
@@ -71,9 +70,9 @@ final class ImportFormatsTest {
             """;
 
     private static final List<String> EXPECTED = List.of(
-            "account [alice@example.com, pä&ss, []]",
+            "account alice@example.com pä&ss",
             "contact [alice@example.com, "
-                    + ImportXmlElements.rosterItem("bob@example.com", "Bób", "to", false, List.of()) + "]");
+                    + ImportXmlElements.rosterItem("bob@example.com", "Bób", "to", false, false, List.of()) + "]");
 
     private final Map<String, byte[]> files = new TreeMap<>();
 
@@ -113,7 +112,12 @@ final class ImportFormatsTest {
                         return java.lang.reflect.InvocationHandler.invokeDefault(proxy, method, arguments);
                     }
                     records.add(arguments[arguments.length - 1]);
-                    calls.add(method.getName() + " " + Arrays.toString(arguments));
+                    if (arguments[0] instanceof ImportedAccount account) {
+                        calls.add("account " + account.jid() + " "
+                                + account.entry(false).password());
+                    } else if (!method.getName().equals("leftOut")) {
+                        calls.add(method.getName() + " " + Arrays.toString(arguments));
+                    }
                     return null;
                 });
         ImportSource source = ImportFormats.detect(new InputFiles(terminal()), name, "example.com");
@@ -210,15 +214,11 @@ final class ImportFormatsTest {
         put(
                 "prosody/muc%2eexample%2ecom/config/team.dat",
                 "return { _data = { persistent = true; archiving = " + archived + " } };");
-        PersistentRoomImporter importer = new PersistentRoomImporter(new LocalTables(), new SecureRandom());
+        put("prosody/muc%2eexample%2ecom/muc_log/other.list", "");
         for (String name : List.of("dump.txt", "prosody")) {
             read(name);
             ImportedRoom room = received(ImportedRoom.class).get(0);
-            assertEquals(
-                    archived,
-                    importer.newRoom(room.config(), room.privacy(), room.archived(), Map.of())
-                            .archived(),
-                    name);
+            assertEquals(archived, room.archived(), name);
         }
     }
 

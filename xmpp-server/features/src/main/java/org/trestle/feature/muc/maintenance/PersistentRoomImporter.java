@@ -5,11 +5,13 @@ import java.time.Instant;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.muc.model.Affiliation;
@@ -20,6 +22,7 @@ import org.trestle.feature.muc.model.RoomConfig;
 import org.trestle.feature.muc.model.RoomEvent;
 import org.trestle.feature.muc.model.RoomPrivacySettings;
 import org.trestle.feature.muc.occupantid.OccupantIds;
+import org.trestle.feature.muc.store.BanReasonStore;
 import org.trestle.feature.muc.store.ReservedNicknames;
 import org.trestle.feature.muc.store.RoomArchive;
 import org.trestle.feature.muc.store.RoomStore;
@@ -27,19 +30,28 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Payload;
+import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
 import org.trestle.protocol.xml.XmlWriter;
 import org.trestle.store.StoreOperation;
 
-/** Creates persistent rooms and their archive records from the data of another server. Thread-safe. */
+/** Creates persistent rooms and their archive records from the data of another server, and reads what an export needs. Thread-safe. */
 public final class PersistentRoomImporter {
     private static final int MAX_TEXT_CHARS = 2000;
+    private static final String RETRACT = "urn:xmpp:message-retract:1";
     private static final int SALT_BYTES = 16;
+    private static final String VCARDS = RoomStore.TABLE_PREFIX + "vcard";
 
     private final Tables tables;
+    private final ReservedNicknames reserved;
+    private final BanReasonStore reasons;
     private final SecureRandom random;
 
-    public PersistentRoomImporter(Tables tables, SecureRandom random) {
-        this.tables = tables;
+    public PersistentRoomImporter(Cluster cluster, SecureRandom random) {
+        this.tables = cluster.tables();
+        this.reserved = new ReservedNicknames(tables);
+        this.reasons = new BanReasonStore(cluster);
         this.random = random;
     }
 
@@ -63,8 +75,12 @@ public final class PersistentRoomImporter {
         if (affiliations.size() > Room.MAX_AFFILIATIONS) {
             throw new IllegalArgumentException("a room has at most " + Room.MAX_AFFILIATIONS + " affiliations");
         }
-        if (!RoomPrivacySettings.PRIVATE_MESSAGE_OPTIONS.contains(privacy.privateMessages())) {
-            throw new IllegalArgumentException("the setting for private messages is unknown");
+        if (!RoomPrivacySettings.PRIVATE_MESSAGE_OPTIONS.contains(privacy.privateMessages())
+                || !RoomPrivacySettings.ROLES.containsAll(privacy.broadcastRoles())
+                || !RoomPrivacySettings.MEMBER_LIST_OPTIONS.containsAll(privacy.memberListReaders())
+                || config.maxOccupants() < 0
+                || config.historyLength() < 0) {
+            throw new IllegalArgumentException("a privacy setting is unknown, or a limit is negative");
         }
         byte[] salt = new byte[SALT_BYTES];
         random.nextBytes(salt);
@@ -74,22 +90,56 @@ public final class PersistentRoomImporter {
 
     /** Stores a room unless its address is in use. The room counts against the memory quota of its first owner. */
     public CompletionStage<Tables.Outcome> create(
-            BareJid address, Room room, Map<Jid, String> nicknames, byte @Nullable [] vCardRow) {
+            BareJid address, Room room, Map<Jid, String> nicknames, Map<Jid, String> banReasons) {
         Change.Builder change = Change.of().put(RoomStore.ROOMS, address.toString(), room.encode(), Change.ABSENT);
-        ReservedNicknames reserved = new ReservedNicknames(tables);
         nicknames.forEach((user, nickname) -> reserved.reserve(change, address, user, nickname));
-        if (vCardRow != null) {
-            change.put(RoomStore.TABLE_PREFIX + "vcard", address.toString(), vCardRow);
-        }
+        banReasons.forEach((user, reason) -> reasons.set(change, address, user.toString(), reason));
         return tables.commit(change.build());
+    }
+
+    /** Stores an encoded vCard, unless the room has a vCard. */
+    public CompletionStage<Tables.Outcome> addVCard(BareJid address, byte[] row) {
+        return tables.commit(
+                Change.of().put(VCARDS, address.toString(), row, Change.ABSENT).build());
+    }
+
+    /** Returns the reserved nicknames, by bare JID. */
+    public Map<String, String> nicknames(BareJid address) {
+        Map<String, String> nicknames = new TreeMap<>();
+        for (Row row : tables.rows(ReservedNicknames.TABLE, address + "/")) {
+            Jid user = Jid.of(row.key().substring(row.key().indexOf('/') + 1));
+            nicknames.put(user.toString(), Objects.requireNonNullElse(reserved.of(address, user), ""));
+        }
+        return nicknames;
+    }
+
+    /** Returns the reasons for the room's bans, by bare JID or domain. */
+    public Map<String, String> banReasons(BareJid address, Room room) {
+        Map<String, String> found = new TreeMap<>();
+        room.affiliations().forEach((jid, affiliation) -> {
+            String reason = affiliation == Affiliation.OUTCAST ? reasons.of(address, jid) : null;
+            if (reason != null) {
+                found.put(jid, reason);
+            }
+        });
+        return found;
     }
 
     /**
      * Returns the store operation that imports a message into the room's archive. Elements that only a room may add,
      * and that the previous server added, are removed.
+     *
+     * @param senderHidden whether only moderators may see the sender, even in a non-anonymous room
      */
     public static StoreOperation.Import archived(
-            Tables tables, BareJid address, Room room, String id, Instant time, @Nullable Jid sender, Message message) {
+            Tables tables,
+            BareJid address,
+            Room room,
+            String id,
+            Instant time,
+            @Nullable Jid sender,
+            boolean senderHidden,
+            Message message) {
         Jid from = message.from();
         RoomEvent.GroupMessage event = new RoomEvent.GroupMessage(
                 from instanceof FullJid occupant ? occupant.resource() : "",
@@ -102,11 +152,24 @@ public final class PersistentRoomImporter {
                                 AccountIdentity.of(tables, sender.bare().toString())),
                 Objects.requireNonNullElse(message.id(), ""),
                 Objects.requireNonNullElse(message.lang(), ""),
-                MucElements.sanitizedContent(message),
+                isTombstone(message) ? tombstone(message) : MucElements.sanitizedContent(message),
                 time.toEpochMilli());
         HistoryEntry entry = new HistoryEntry(
-                event, sender == null ? "" : sender.toString(), room.config().nonAnonymous(), null);
+                event, sender == null ? "" : sender.toString(), room.config().nonAnonymous() && !senderHidden, null);
         return new StoreOperation.Import(
                 RoomArchive.entryOf(address.toString(), room, entry), id, time.toEpochMilli(), entry.encodeRecord());
+    }
+
+    private static boolean isTombstone(Message message) {
+        return message.child("body", Namespaces.CLIENT) == null && message.child("retracted", RETRACT) != null;
+    }
+
+    /** Returns the elements that mark a message as retracted (XEP-0424), which would otherwise be removed as forgeries. */
+    private static byte[] tombstone(Message message) {
+        return Payload.of(message.children().stream()
+                        .filter(child ->
+                                child.name().equals("retracted") || child.name().equals("moderated"))
+                        .toArray(Element[]::new))
+                .bytes();
     }
 }

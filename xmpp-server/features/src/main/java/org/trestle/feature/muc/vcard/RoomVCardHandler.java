@@ -70,7 +70,7 @@ record RoomVCardHandler(Tables tables) implements RoomExtension {
         }
     }
 
-    private Payload of(BareJid room) {
+    Payload of(BareJid room) {
         Row row = tables.get(TABLE, room.toString());
         if (row == null) {
             return Payload.of(Element.of("vCard", NAMESPACE).build());

@@ -1,7 +1,10 @@
 package org.trestle.feature.muc.vcard;
 
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Tables;
 import org.trestle.feature.muc.MucFeature;
 import org.trestle.feature.muc.model.RoomException;
+import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -20,6 +23,13 @@ public final class VCardFeature implements Feature {
     /** Returns the stored form of a room's vCard, for an import. */
     public static byte[] encode(Element vCard) throws RoomException {
         return RoomVCardHandler.encode(vCard);
+    }
+
+    /** Returns a room's vCard, or null if it has none. */
+    public static @Nullable Element read(Tables tables, BareJid room) {
+        return tables.get(RoomVCardHandler.TABLE, room.toString()) == null
+                ? null
+                : new RoomVCardHandler(tables).of(room).elements().get(0);
     }
 
     @Override

@@ -42,7 +42,7 @@ final class EjabberdPepNodes {
     void member(String number, String jid, String affiliation, boolean subscribed) {
         Entry entry = nodes.get(number);
         if (entry != null) {
-            entry.node().affiliations().put(jid, affiliation.replace('_', '-'));
+            entry.node().affiliations().put(jid, affiliation);
             if (subscribed) {
                 entry.node().subscribers().add(jid);
             }

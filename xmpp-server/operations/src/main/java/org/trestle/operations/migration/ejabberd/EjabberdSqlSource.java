@@ -8,11 +8,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.trestle.auth.scram.ScramKey;
 import org.trestle.feature.roster.RosterImportExport;
 import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.ImportSource;
 import org.trestle.operations.migration.source.ImportXmlElements;
+import org.trestle.operations.migration.source.ImportedAccount;
+import org.trestle.operations.migration.source.ImportedRoomMessage;
 import org.trestle.operations.migration.source.InputFiles;
 import org.trestle.operations.migration.source.LuaOrErlangValue;
 import org.trestle.operations.migration.source.ScramCredentials;
@@ -24,9 +25,13 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** Reads the tables of ejabberd's SQL database from a directory of JSON files. */
 public final class EjabberdSqlSource implements ImportSource {
-    private static final Map<String, String> SUBSCRIPTIONS = Map.of("B", "both", "T", "to", "F", "from");
+    private static final Map<String, String> SUBSCRIPTIONS = Map.of("N", "none", "B", "both", "T", "to", "F", "from");
     private static final Map<String, String> AFFILIATIONS =
-            Map.of("o", "owner", "p", "publisher", "u", "publish-only", "m", "member", "c", "outcast");
+            Map.of("n", "none", "o", "owner", "p", "publisher", "u", "publish-only", "m", "member", "c", "outcast");
+
+    /** The values of the column {@code type}, which the table {@code users} has since ejabberd 25.03. */
+    private static final Map<String, String> PASSWORD_TYPES =
+            Map.of("1", "plain", "2", "sha", "3", "sha256", "4", "sha512");
 
     private final SqlTableFiles tables;
     private final String domain;
@@ -54,32 +59,47 @@ public final class EjabberdSqlSource implements ImportSource {
 
     @Override
     public void readOwners(ImportSink sink) throws IOException, ConsoleException {
-        tables.read("users", sink, row -> credentials(sink, row));
-        tables.read(
-                "muc_room",
-                sink,
-                row -> sink.room(EjabberdTerms.room(
-                        BareJid.of(
-                                row.get("name").text() + "@" + row.get("host").text()),
-                        ErlangReader.parse(row.get("opts").text()))));
+        EjabberdAccounts accounts = new EjabberdAccounts();
+        tables.read("users", sink, row -> accounts.add(sink, account(row), row, account -> credentials(account, row)));
+        tables.read("private_storage", sink, row -> {
+            // The second pass reads the other rows, and reports their unknown columns.
+            row.markRead();
+            if (row.get("data").textOr("").contains(ImportXmlElements.EJABBERD_BAN)
+                    && ImportXmlElements.isBan(xml(row, "data"))) {
+                accounts.ban(account(row));
+            }
+        });
+        accounts.sendTo(sink);
+        tables.read("muc_room", sink, row -> {
+            row.leaveOut("server_host");
+            EjabberdRoom.send(
+                    sink,
+                    BareJid.of(row.get("name").text() + "@" + row.get("host").text()),
+                    row.decode("opts", ErlangReader::parse));
+        });
     }
 
-    private void credentials(ImportSink sink, LuaOrErlangValue row) throws ConsoleException {
-        String password = row.get("password").text();
+    private static void credentials(ImportedAccount account, LuaOrErlangValue row) {
+        String type = Long.toString(row.get("type").numberOr(0));
+        String password = row.get("password").textOr("");
         String serverKey = row.get("serverkey").textOr("");
-        List<ScramKey> keys = new ArrayList<>();
-        if (!serverKey.isEmpty()) {
-            // With SCRAM, the password column holds the StoredKey. It has a prefix such as "sha256:" unless the hash
-            // function is SHA-1.
-            sink.attempt(
-                    () -> "the password of " + account(row),
-                    () -> keys.add(ScramCredentials.ofBase64(
-                            row.get("salt").text(),
-                            row.get("iterationcount").number(),
-                            password.substring(password.indexOf(':') + 1),
-                            serverKey)));
+        String salt = row.get("salt").textOr("");
+        long iterations = row.get("iterationcount").numberOr(0);
+        String hash = PASSWORD_TYPES.getOrDefault(type, "of type " + type);
+        if (type.equals("0")) {
+            // Without a type, the StoredKey has a prefix such as "sha256:" unless the hash function is SHA-1.
+            int colon = password.indexOf(':');
+            hash = serverKey.isEmpty() ? "plain" : colon < 0 ? "sha" : password.substring(0, colon);
         }
-        sink.account(account(row), serverKey.isEmpty() ? password : null, keys);
+        if (hash.equals("plain") && serverKey.isEmpty() && salt.isEmpty() && iterations == 0) {
+            account.setPassword(password);
+        } else if (serverKey.isEmpty()) {
+            throw new IllegalArgumentException("it is neither in plain text nor a SCRAM key");
+        } else {
+            String storedKey = password.substring(password.indexOf(':') + 1);
+            account.addKey(ScramCredentials.requireHash(
+                    ScramCredentials.ofBase64(salt, iterations, storedKey, serverKey), hash));
+        }
     }
 
     @Override
@@ -95,12 +115,17 @@ public final class EjabberdSqlSource implements ImportSource {
                                 "",
                                 null,
                                 false,
+                                false,
                                 List.of(row.get("grp").text()))));
         tables.read("vcard", sink, row -> sink.vCard(account(row), xml(row, "vcard")));
-        tables.read("private_storage", sink, row -> sink.privateXml(account(row), xml(row, "data")));
+        tables.read("private_storage", sink, row -> {
+            row.leaveOut("namespace");
+            sink.privateXml(account(row), xml(row, "data"));
+        });
         readBlockLists(sink);
         readPep(sink);
         tables.read("spool", sink, row -> {
+            row.leaveOut("seq");
             Element message = xml(row, "xml");
             sink.offlineMessage(
                     account(row), Objects.requireNonNullElse(ImportXmlElements.delay(message), Instant.EPOCH), message);
@@ -112,12 +137,36 @@ public final class EjabberdSqlSource implements ImportSource {
                         account(row),
                         ImportXmlElements.archivePreferences(
                                 row.get("def").text(),
-                                EjabberdTerms.addresses(
-                                        ErlangReader.parse(row.get("always").text())),
-                                EjabberdTerms.addresses(
-                                        ErlangReader.parse(row.get("never").text())))));
+                                EjabberdTerms.addresses(row.decode("always", ErlangReader::parse)),
+                                EjabberdTerms.addresses(row.decode("never", ErlangReader::parse)))));
         tables.read("archive", sink, row -> archivedMessage(sink, row));
-        tables.unread().forEach(file -> sink.skipped("the file " + file, "this kind of data is not imported"));
+        readGroups(sink);
+        tables.unread().forEach(file -> sink.skipped("the file " + file, ImportXmlElements.UNSUPPORTED_DATA));
+    }
+
+    private void readGroups(ImportSink sink) throws IOException, ConsoleException {
+        EjabberdGroups groups = new EjabberdGroups();
+        tables.read(
+                "sr_group",
+                sink,
+                row -> groups.add(
+                        sink,
+                        row.get("name").text(),
+                        row.get("server_host").textOr(domain),
+                        row.decode("opts", ErlangReader::parse)));
+        tables.read(
+                "sr_user",
+                sink,
+                row -> groups.member(
+                        row.get("grp").text(),
+                        row.get("server_host").textOr(domain),
+                        row.get("jid").text()));
+        groups.sendTo(sink);
+    }
+
+    /** Returns the meaning of a column's code, or the code itself if it is unknown. */
+    private static String decode(Map<String, String> meanings, LuaOrErlangValue column) {
+        return meanings.getOrDefault(column.text(), column.text());
     }
 
     private static Element xml(LuaOrErlangValue row, String column) {
@@ -129,12 +178,14 @@ public final class EjabberdSqlSource implements ImportSource {
     }
 
     private void contact(ImportSink sink, LuaOrErlangValue row) throws ConsoleException {
-        LuaOrErlangValue ask = row.get("ask");
+        row.leaveOut("server", "subscribe", "type");
+        String ask = row.get("ask").oneOf("N", "O", "I", "B");
         Element item = ImportXmlElements.rosterItem(
                 row.get("jid").text(),
                 row.get("nick").textOr(""),
-                SUBSCRIPTIONS.getOrDefault(row.get("subscription").text(), "none"),
-                ask.is("O") || ask.is("B"),
+                decode(SUBSCRIPTIONS, row.get("subscription")),
+                ask.equals("O") || ask.equals("B"),
+                row.get("approved").flagOr(false),
                 List.of());
         // The groups are in another table. A repeated import skips that table's unchanged rows, so a changed contact
         // must keep the groups that it has.
@@ -144,7 +195,7 @@ public final class EjabberdSqlSource implements ImportSource {
                 sink,
                 account(row),
                 new Element(item.namespace(), item.name(), attributes, item.content()),
-                ask.is("I") || ask.is("B"),
+                ask.equals("I") || ask.equals("B"),
                 row.get("askmessage").textOr(""));
     }
 
@@ -156,14 +207,15 @@ public final class EjabberdSqlSource implements ImportSource {
                 sink,
                 row -> defaults.put(account(row), row.get("name").text()));
         tables.read("privacy_list", sink, row -> {
+            String id = row.get("id").text();
             if (row.get("name").text().equals(defaults.get(account(row)))) {
-                owners.put(row.get("id").text(), account(row));
+                owners.put(id, account(row));
             }
         });
         tables.read("privacy_list_data", sink, row -> {
             BareJid owner = owners.get(row.get("id").text());
-            boolean matchesAll =
-                    row.get("match_all").is("1") || row.get("match_all").is("true");
+            row.leaveOut("ord", "match_iq", "match_message", "match_presence_in", "match_presence_out");
+            boolean matchesAll = row.get("match_all").flagOr(false);
             if (owner == null || !row.get("t").is("j") || !row.get("action").is("d") || !matchesAll) {
                 throw new IllegalArgumentException(ImportXmlElements.UNSUPPORTED_PRIVACY_RULE);
             }
@@ -177,6 +229,7 @@ public final class EjabberdSqlSource implements ImportSource {
             if (!(Jid.of(row.get("host").text()) instanceof BareJid owner)) {
                 throw new IllegalArgumentException("the nodes of a publish-subscribe service are not imported");
             }
+            row.leaveOut("parent", "plugin", "type");
             nodes.add(row.get("nodeid").text(), owner, row.get("node").text());
         });
         tables.read(
@@ -185,22 +238,24 @@ public final class EjabberdSqlSource implements ImportSource {
                 row -> nodes.option(
                         row.get("nodeid").text(),
                         row.get("name").text(),
-                        EjabberdTerms.optionValues(
-                                ErlangReader.parse(row.get("val").text()))));
-        tables.read(
-                "pubsub_state",
-                sink,
-                row -> nodes.member(
-                        row.get("nodeid").text(),
-                        row.get("jid").text(),
-                        AFFILIATIONS.getOrDefault(row.get("affiliation").textOr(""), "none"),
-                        row.get("subscriptions").textOr("").contains("s:")));
+                        EjabberdTerms.optionValues(row.decode("val", ErlangReader::parse))));
+        tables.read("pubsub_state", sink, row -> {
+            row.leaveOut("stateid");
+            String subscriptions = row.get("subscriptions").textOr("");
+            if (!subscriptions.matches("(s:[^,]*,?)*")) {
+                sink.skippedField("the table pubsub_state", "for pending subscriptions", row.get("jid")::text);
+            }
+            nodes.member(
+                    row.get("nodeid").text(),
+                    row.get("jid").text(),
+                    row.get("affiliation").isEmpty() ? "none" : decode(AFFILIATIONS, row.get("affiliation")),
+                    subscriptions.contains("s:"));
+        });
         nodes.sendTo(sink);
-        tables.read(
-                "pubsub_item",
-                sink,
-                row -> nodes.item(
-                        sink, row.get("nodeid").text(), row.get("itemid").text(), xml(row, "payload")));
+        tables.read("pubsub_item", sink, row -> {
+            row.leaveOut("publisher", "creation", "modification");
+            nodes.item(sink, row.get("nodeid").text(), row.get("itemid").text(), xml(row, "payload"));
+        });
     }
 
     /**
@@ -210,14 +265,17 @@ public final class EjabberdSqlSource implements ImportSource {
     private void archivedMessage(ImportSink sink, LuaOrErlangValue row) throws ConsoleException {
         String id = row.get("timestamp").text();
         Instant time = Instant.EPOCH.plus(Long.parseLong(id), ChronoUnit.MICROS);
-        if (row.get("kind").is("groupchat")) {
+        row.leaveOut("id", "server_host", "peer", "bare_peer", "txt", "nick", "origin_id");
+        if (row.get("kind").oneOf("chat", "groupchat").equals("groupchat")) {
             sink.roomMessage(
                     BareJid.of(row.get("username").text()),
-                    id,
-                    time,
-                    row.get("nick").textOr(""),
-                    Jid.parse(row.get("peer").text()),
-                    xml(row, "xml"));
+                    new ImportedRoomMessage(
+                            id,
+                            time,
+                            row.get("nick").textOr(""),
+                            Jid.parse(row.get("peer").text()),
+                            false,
+                            xml(row, "xml")));
         } else {
             sink.archivedMessage(account(row), id, time, xml(row, "xml"));
         }

@@ -2,14 +2,12 @@ package org.trestle.operations.migration.ejabberd;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.trestle.feature.muc.model.RoomConfig;
-import org.trestle.feature.muc.model.RoomPrivacySettings;
 import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.ImportXmlElements;
-import org.trestle.operations.migration.source.ImportedRoom;
 import org.trestle.operations.migration.source.LuaOrErlangValue;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.xml.Attribute;
@@ -20,6 +18,8 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** Converts the Erlang terms that occur in both of ejabberd's databases. */
 final class EjabberdTerms {
+    private static final String XML_NAMESPACE = "http://www.w3.org/XML/1998/namespace";
+
     private EjabberdTerms() {}
 
     /**
@@ -47,43 +47,52 @@ final class EjabberdTerms {
                 timestamp.get(2).number() * 1000);
     }
 
-    /** Converts a list of {@code {Name, Value}}, so that {@link LuaOrErlangValue#get(String)} finds the values. */
-    static LuaOrErlangValue properties(LuaOrErlangValue list) {
-        Map<String, LuaOrErlangValue> fields = new LinkedHashMap<>();
-        list.items().forEach(pair -> fields.put(pair.get(0).text(), pair.get(1)));
-        return new LuaOrErlangValue(null, List.of(), fields);
-    }
-
     /**
      * Converts an Erlang tuple {@code {xmlel, Name, Attributes, Children}} to an XML element. {@code inherited} is the
      * namespace to use if the element declares none.
      */
     static Element element(LuaOrErlangValue term, String inherited) {
+        return element(term, Map.of("", inherited, "xml", XML_NAMESPACE));
+    }
+
+    /** @param outer the namespaces in scope by prefix, with an empty prefix for the default namespace */
+    private static Element element(LuaOrErlangValue term, Map<String, String> outer) {
         if (!term.get(0).is("xmlel")) {
             throw new IllegalArgumentException("the XML is stored in an unknown form");
         }
-        LuaOrErlangValue attributes = properties(term.get(2));
-        List<Attribute> converted = new ArrayList<>();
-        attributes.fields().forEach((name, value) -> {
-            Attribute attribute = ImportXmlElements.attribute(name, value.text());
-            if (attribute != null) {
-                converted.add(attribute);
+        Map<String, String> namespaces = new HashMap<>(outer);
+        Map<String, String> values = new LinkedHashMap<>();
+        for (LuaOrErlangValue attribute : term.get(2).items()) {
+            String name = attribute.get(0).text();
+            if (name.equals("xmlns") || name.startsWith("xmlns:")) {
+                namespaces.put(
+                        name.equals("xmlns") ? "" : localName(name),
+                        attribute.get(1).text());
+            } else {
+                values.put(name, attribute.get(1).text());
             }
-        });
-        String namespace = attributes.get("xmlns").textOr(inherited);
+        }
+        List<Attribute> attributes = new ArrayList<>();
+        values.forEach((name, value) -> attributes.add(
+                new Attribute(name.contains(":") ? namespace(name, namespaces) : "", localName(name), value)));
         List<ElementContent> content = new ArrayList<>();
         for (LuaOrErlangValue child : term.get(3).items()) {
-            content.add(child.get(0).is("xmlcdata") ? new Text(child.get(1).text()) : element(child, namespace));
+            content.add(child.get(0).is("xmlcdata") ? new Text(child.get(1).text()) : element(child, namespaces));
         }
         String name = term.get(1).text();
-        int colon = name.indexOf(':');
-        return new Element(
-                colon < 0
-                        ? namespace
-                        : attributes.get("xmlns:" + name.substring(0, colon)).textOr(namespace),
-                name.substring(colon + 1),
-                converted,
-                content);
+        return new Element(namespace(name, namespaces), localName(name), attributes, content);
+    }
+
+    private static String localName(String name) {
+        return name.substring(name.indexOf(':') + 1);
+    }
+
+    private static String namespace(String name, Map<String, String> namespaces) {
+        String namespace = namespaces.get(name.substring(0, Math.max(0, name.indexOf(':'))));
+        if (namespace == null) {
+            throw new IllegalArgumentException("the XML name " + name + " has an undeclared prefix");
+        }
+        return namespace;
     }
 
     /**
@@ -110,6 +119,7 @@ final class EjabberdTerms {
                 && "none".equals(item.attribute("subscription"))
                 && item.attribute("ask") == null
                 && item.attribute("name") == null
+                && item.attribute("approved") == null
                 && item.children().isEmpty();
         if (!onlyRequest) {
             sink.contact(account, item);
@@ -118,65 +128,5 @@ final class EjabberdTerms {
             sink.subscriptionRequest(
                     account, ImportXmlElements.subscriptionRequest(ImportXmlElements.required(item, "jid"), request));
         }
-    }
-
-    static ImportedRoom room(BareJid address, LuaOrErlangValue optionList) {
-        LuaOrErlangValue options = properties(optionList);
-        boolean membersOnly = options.get("members_only").flagOr(false);
-        // Import a room as unmoderated if members_by_default is set, even if ejabberd marks it as moderated. That
-        // option gives every occupant voice.
-        boolean moderated = options.get("moderated").flagOr(true)
-                && !options.get("members_by_default").flagOr(true);
-        RoomConfig config = new RoomConfig(
-                options.get("title").textOr(""),
-                options.get("description").textOr(""),
-                options.get("lang").textOr(""),
-                true,
-                options.get("public").flagOr(true),
-                membersOnly,
-                moderated,
-                !options.get("anonymous").flagOr(true),
-                !membersOnly || options.get("allow_user_invites").flagOr(false),
-                options.get("allow_change_subj").flagOr(true),
-                options.get("password_protected").flagOr(false)
-                        ? options.get("password").textOr("")
-                        : "",
-                Integer.parseInt(options.get("max_users").textOr("0").replace("none", "0")),
-                RoomConfig.DEFAULT.historyLength());
-        String privateMessages = options.get("allowpm")
-                .textOr(options.get("allow_private_messages").flagOr(true) ? "anyone" : "none");
-        List<String> broadcast = optionValues(options.get("presence_broadcast"));
-        RoomPrivacySettings privacy = new RoomPrivacySettings(
-                privateMessages,
-                RoomPrivacySettings.ROLES.stream()
-                        .filter(role -> broadcast.isEmpty() || broadcast.contains(role))
-                        .toList(),
-                List.of());
-        Map<String, String> affiliations = new LinkedHashMap<>();
-        for (LuaOrErlangValue entry : options.get("affiliations").items()) {
-            affiliations.put(address(entry.get(0)), first(entry.get(1)));
-        }
-        LuaOrErlangValue subject = options.get("subject");
-        String vCard = options.get("vcard").textOr("");
-        return new ImportedRoom(
-                address,
-                config,
-                privacy,
-                options.get("mam").flagOr(false),
-                affiliations,
-                Map.of(),
-                subject.items().isEmpty()
-                        ? subject.textOr("")
-                        : subject.get(0).get(2).text(),
-                first(options.get("subject_author")),
-                vCard.isEmpty() ? null : Element.parse(vCard));
-    }
-
-    /**
-     * Returns the text of a term, or of its first element if it is a tuple. Some values are a plain text in one version
-     * of ejabberd, and a tuple that starts with that text in another.
-     */
-    private static String first(LuaOrErlangValue term) {
-        return term.items().isEmpty() ? term.textOr("") : term.get(0).text();
     }
 }

@@ -2,15 +2,20 @@ package org.trestle.operations.migration.ejabberd;
 
 import java.io.IOException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.operations.migration.source.ByteScanner;
+import org.trestle.operations.migration.source.DamagedInputException;
 import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.ImportSource;
 import org.trestle.operations.migration.source.ImportXmlElements;
+import org.trestle.operations.migration.source.ImportedAccount;
+import org.trestle.operations.migration.source.ImportedRoomMessage;
 import org.trestle.operations.migration.source.InputFiles;
 import org.trestle.operations.migration.source.LuaOrErlangValue;
 import org.trestle.operations.migration.source.ScramCredentials;
@@ -22,16 +27,8 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** Reads the file that {@code ejabberdctl dump} writes. Each record is a tuple that starts with the name of its table. */
 public final class MnesiaDumpSource implements ImportSource {
-    /**
-     * The tables that the second pass ignores without a warning: those that the first pass has imported, and indexes
-     * and caches, which hold no user data.
-     */
-    private static final Set<String> HANDLED = Set.of(
-            "tables",
-            "passwd",
-            "muc_room",
-            "pubsub_node",
-            "pubsub_state",
+    /** The tables of indexes, caches and transient state. */
+    private static final Set<String> INTERNAL_TABLES = Set.of(
             "pubsub_index",
             "vcard_search",
             "caps_features",
@@ -41,14 +38,30 @@ public final class MnesiaDumpSource implements ImportSource {
             "local_config",
             "last_activity");
 
+    private static final int MAX_TABLES = 1000;
+
+    private static final List<String> PRIVACY_RULE = List.of(
+            "type",
+            "value",
+            "action",
+            "order",
+            "match_all",
+            "match_iq",
+            "match_message",
+            "match_presence_in",
+            "match_presence_out");
+
     private interface RecordHandler {
-        void accept(String table, LuaOrErlangValue record) throws ConsoleException;
+        void accept(LuaOrErlangValue record) throws ConsoleException;
     }
 
     private final InputFiles files;
     private final String name;
+    private final MnesiaLayouts layouts = new MnesiaLayouts();
     private final EjabberdPepNodes nodes = new EjabberdPepNodes();
-    private boolean hasPepItems;
+
+    /** The tables that have records. */
+    private final Set<String> tables = new HashSet<>();
 
     public MnesiaDumpSource(InputFiles files, String name) {
         this.files = files;
@@ -62,171 +75,244 @@ public final class MnesiaDumpSource implements ImportSource {
 
     @Override
     public void readOwners(ImportSink sink) throws IOException, ConsoleException {
-        List<LuaOrErlangValue> members = new ArrayList<>();
-        read(sink, (table, record) -> {
-            switch (table) {
-                case "passwd" -> account(sink, EjabberdTerms.owner(record.get(1)), record.get(2));
-                case "muc_room" -> sink.room(EjabberdTerms.room(EjabberdTerms.owner(record.get(1)), record.get(2)));
-                case "pubsub_node" -> node(record);
-                case "pubsub_state" -> {
-                    if (!record.get(4).is("owner")) {
-                        members.add(record);
-                    }
-                }
-                default -> {}
-            }
-        });
-        for (LuaOrErlangValue state : members) {
-            sink.attempt(
-                    () -> "a PEP affiliation",
-                    () -> nodes.member(
-                            state.get(2).text(),
-                            EjabberdTerms.address(state.get(1).get(0)),
-                            state.get(4).text(),
-                            state.get(5).items().stream()
-                                    .anyMatch(each -> each.get(0).is("subscribed"))));
+        EjabberdAccounts accounts = new EjabberdAccounts();
+        read(
+                sink,
+                Map.of(
+                        "passwd",
+                                record -> accounts.add(
+                                        sink, owner(record), record, account -> credentials(account, record)),
+                        "private_storage", record -> findBan(accounts, record),
+                        "muc_room",
+                                record -> EjabberdRoom.send(
+                                        sink, EjabberdTerms.owner(record.get("name_host")), record.get("opts")),
+                        "pubsub_node", this::node));
+        accounts.sendTo(sink);
+    }
+
+    /** Since ejabberd 25.03, the key of a record ends with the type of its password. */
+    private static void credentials(ImportedAccount account, LuaOrErlangValue record) {
+        LuaOrErlangValue key = record.get("us");
+        String type = key.items().size() > 2 ? key.get(2).text() : "";
+        LuaOrErlangValue password = record.get("password");
+        password.markRead();
+        int size = password.items().size();
+        if (password.isScalar() && (type.isEmpty() || type.equals("plain"))) {
+            account.setPassword(password.text());
+        } else if ((size == 5 || size == 6) && password.get(0).is("scram")) {
+            // The older form of the record lacks the hash function before the iteration count.
+            ScramKey scram = ScramCredentials.ofBase64(
+                    password.get(3).text(),
+                    password.get(size - 1).number(),
+                    password.get(1).text(),
+                    password.get(2).text());
+            account.addKey(ScramCredentials.requireHash(
+                    scram, size == 5 ? "sha" : password.get(4).text()));
+        } else {
+            throw new IllegalArgumentException("it is neither in plain text nor a SCRAM key");
         }
     }
 
-    private static void account(ImportSink sink, BareJid account, LuaOrErlangValue password) throws ConsoleException {
-        List<ScramKey> keys = new ArrayList<>();
-        if (!password.isScalar()) {
-            // Read the SCRAM iteration count from the last field. Its index varies, because later ejabberd versions
-            // insert the hash function before it.
-            sink.attempt(
-                    () -> "the password of " + account,
-                    () -> keys.add(ScramCredentials.ofBase64(
-                            password.get(3).text(),
-                            password.get(password.items().size() - 1).number(),
-                            password.get(1).text(),
-                            password.get(2).text())));
+    private static void findBan(EjabberdAccounts accounts, LuaOrErlangValue record) {
+        // The second pass reads the other records, and reports their unknown fields.
+        record.markRead();
+        LuaOrErlangValue key = record.get("usns");
+        if (key.get(2).is(ImportXmlElements.EJABBERD_BAN)
+                && ImportXmlElements.isBan(EjabberdTerms.element(record.get("xml"), ""))) {
+            accounts.ban(EjabberdTerms.owner(key));
         }
-        sink.account(account, password.isScalar() ? password.text() : null, keys);
     }
 
     private void node(LuaOrErlangValue record) {
-        LuaOrErlangValue host = record.get(1).get(0);
+        LuaOrErlangValue host = record.get("nodeid").get(0);
         if (host.isScalar()) {
             throw new IllegalArgumentException("the nodes of a publish-subscribe service are not imported");
         }
-        String number = record.get(2).text();
-        nodes.add(number, EjabberdTerms.owner(host), record.get(1).get(1).text());
-        EjabberdTerms.properties(record.get(6))
-                .fields()
+        record.leaveOut("parents", "type", "owners");
+        String number = record.get("id").text();
+        nodes.add(number, EjabberdTerms.owner(host), record.get("nodeid").get(1).text());
+        record.get("options")
+                .asProperties()
+                .entries()
                 .forEach((option, value) -> nodes.option(number, option, EjabberdTerms.optionValues(value)));
+    }
+
+    private void nodeMember(LuaOrErlangValue state) {
+        state.leaveOut("items");
+        state.get("stateid").markRead();
+        boolean subscribed = false;
+        for (LuaOrErlangValue subscription : state.get("subscriptions").items()) {
+            if (subscription.get(0).is("subscribed")) {
+                subscription.markRead();
+                subscribed = true;
+            }
+        }
+        nodes.member(
+                state.get("nodeidx").text(),
+                EjabberdTerms.address(state.get("stateid").get(0)),
+                state.get("affiliation").text(),
+                subscribed);
     }
 
     @Override
     public void readData(ImportSink sink) throws IOException, ConsoleException {
-        Set<String> reported = new HashSet<>(HANDLED);
-        read(sink, (table, record) -> {
-            switch (table) {
-                case "roster" -> contact(sink, record);
-                case "vcard" -> sink.vCard(owner(record), EjabberdTerms.element(record.get(2), "vcard-temp"));
-                case "private_storage" -> sink.privateXml(owner(record), EjabberdTerms.element(record.get(2), ""));
-                case "privacy" -> privacyLists(sink, record);
-                case "pubsub_item" -> hasPepItems = true;
-                case "offline_msg" ->
-                    sink.offlineMessage(
-                            owner(record),
-                            EjabberdTerms.time(record.get(2)),
-                            EjabberdTerms.element(record.get(6), Namespaces.CLIENT));
-                case "archive_prefs" ->
-                    sink.archivePreferences(
-                            owner(record),
-                            ImportXmlElements.archivePreferences(
-                                    record.get(2).text(),
-                                    EjabberdTerms.addresses(record.get(3)),
-                                    EjabberdTerms.addresses(record.get(4))));
-                case "archive_msg" -> archivedMessage(sink, record);
-                default -> {
-                    if (reported.add(table)) {
-                        sink.skipped("the table " + table, "this kind of data is not imported");
-                    }
-                }
-            }
-        });
+        EjabberdGroups groups = new EjabberdGroups();
+        read(
+                sink,
+                Map.of(
+                        "roster", record -> contact(sink, record),
+                        "vcard",
+                                record -> sink.vCard(
+                                        owner(record), EjabberdTerms.element(record.get("vcard"), "vcard-temp")),
+                        "private_storage", record -> privateXml(sink, record),
+                        "privacy", record -> privacyLists(sink, record),
+                        "pubsub_state", this::nodeMember,
+                        "offline_msg", record -> offlineMessage(sink, record),
+                        "archive_prefs", record -> archivePreferences(sink, record),
+                        "archive_msg", record -> archivedMessage(sink, record),
+                        "sr_group", record -> groups.add(sink, groupId(record), groupHost(record), record.get("opts")),
+                        "sr_user",
+                                record -> groups.member(
+                                        groupId(record), groupHost(record), EjabberdTerms.address(record.get("us")))));
+        groups.sendTo(sink);
         nodes.sendTo(sink);
-        if (hasPepItems) {
-            readPepItems(sink);
+        // The PEP items need a pass of their own. They must follow the vCards and the private XML (see
+        // ImportSink.pepNode), but a dump has its tables in no particular order.
+        if (tables.contains("pubsub_item")) {
+            read(sink, Map.of("pubsub_item", record -> pepItem(sink, record)));
+        }
+        for (String table : new TreeSet<>(tables)) {
+            if (INTERNAL_TABLES.contains(table)) {
+                sink.leftOut("tables", table);
+            } else if (!layouts.isImported(table)) {
+                sink.skipped("the table " + table, ImportXmlElements.UNSUPPORTED_DATA);
+            }
         }
     }
 
-    /**
-     * Reads the PEP items in a pass of their own. They must follow the vCards and the private XML (see
-     * {@link ImportSink#pepNode}), but a dump has its tables in no particular order.
-     */
-    private void readPepItems(ImportSink sink) throws IOException, ConsoleException {
-        read(sink, (table, record) -> {
-            if (table.equals("pubsub_item")) {
-                nodes.item(
-                        sink,
-                        record.get(2).text(),
-                        record.get(1).get(0).text(),
-                        EjabberdTerms.element(record.get(5).get(0), ""));
-            }
-        });
+    private static String groupId(LuaOrErlangValue record) {
+        return record.get("group_host").get(0).text();
+    }
+
+    private static String groupHost(LuaOrErlangValue record) {
+        return record.get("group_host").get(1).text();
+    }
+
+    private void pepItem(ImportSink sink, LuaOrErlangValue record) throws ConsoleException {
+        record.leaveOut("creation", "modification");
+        record.get("itemid").markRead();
+        nodes.item(
+                sink,
+                record.get("nodeidx").text(),
+                record.get("itemid").get(0).text(),
+                EjabberdTerms.element(record.get("payload").get(0), ""));
     }
 
     private static BareJid owner(LuaOrErlangValue record) {
-        return EjabberdTerms.owner(record.get(1));
+        return EjabberdTerms.owner(record.get("us"));
+    }
+
+    private static void privateXml(ImportSink sink, LuaOrErlangValue record) throws ConsoleException {
+        LuaOrErlangValue key = record.get("usns");
+        key.markRead();
+        sink.privateXml(EjabberdTerms.owner(key), EjabberdTerms.element(record.get("xml"), ""));
+    }
+
+    private static void offlineMessage(ImportSink sink, LuaOrErlangValue record) throws ConsoleException {
+        record.leaveOut("from", "to");
+        record.get("expire").is("never");
+        sink.offlineMessage(
+                owner(record),
+                EjabberdTerms.time(record.get("timestamp")),
+                EjabberdTerms.element(record.get("packet"), Namespaces.CLIENT));
+    }
+
+    private static void archivePreferences(ImportSink sink, LuaOrErlangValue record) throws ConsoleException {
+        sink.archivePreferences(
+                owner(record),
+                ImportXmlElements.archivePreferences(
+                        record.get("default").text(),
+                        EjabberdTerms.addresses(record.get("always")),
+                        EjabberdTerms.addresses(record.get("never"))));
     }
 
     private static void contact(ImportSink sink, LuaOrErlangValue record) throws ConsoleException {
-        LuaOrErlangValue ask = record.get(6);
+        record.leaveOut("usj");
+        String ask = record.get("ask").oneOf("none", "out", "in", "both");
         Element item = ImportXmlElements.rosterItem(
-                EjabberdTerms.address(record.get(3)),
-                record.get(4).text(),
-                record.get(5).text(),
-                ask.is("out") || ask.is("both"),
-                EjabberdTerms.optionValues(record.get(7)));
+                EjabberdTerms.address(record.get("jid")),
+                record.get("name").text(),
+                record.get("subscription").text(),
+                ask.equals("out") || ask.equals("both"),
+                record.get("approved").flagOr(false),
+                EjabberdTerms.optionValues(record.get("groups")));
         EjabberdTerms.contact(
                 sink,
                 owner(record),
                 item,
-                ask.is("in") || ask.is("both"),
-                record.get(8).textOr(""));
+                ask.equals("in") || ask.equals("both"),
+                record.get("askmessage").textOr(""));
     }
 
     private static void privacyLists(ImportSink sink, LuaOrErlangValue record) throws ConsoleException {
-        for (LuaOrErlangValue list : record.get(3).items()) {
+        BareJid owner = owner(record);
+        String defaultList = record.get("default").text();
+        for (LuaOrErlangValue list : record.get("lists").items()) {
+            boolean isDefault = list.get(0).text().equals(defaultList);
             for (LuaOrErlangValue rule : list.get(1).items()) {
-                if (record.get(2).is(list.get(0).text())
-                        && rule.get(1).is("jid")
-                        && rule.get(3).is("deny")
-                        && rule.get(5).is("true")) {
-                    sink.blocked(owner(record), Jid.of(EjabberdTerms.address(rule.get(2))));
+                rule.asRecord(PRIVACY_RULE).markRead();
+                if (isDefault
+                        && rule.get("type").is("jid")
+                        && rule.get("action").is("deny")
+                        && rule.get("match_all").is("true")) {
+                    sink.attempt(
+                            () -> "a blocked address of " + owner,
+                            () -> sink.blocked(owner, Jid.of(EjabberdTerms.address(rule.get("value")))));
                 } else {
-                    sink.skipped("a privacy rule of " + owner(record), ImportXmlElements.UNSUPPORTED_PRIVACY_RULE);
+                    sink.skipped("a privacy rule of " + owner, ImportXmlElements.UNSUPPORTED_PRIVACY_RULE);
                 }
             }
         }
     }
 
     private static void archivedMessage(ImportSink sink, LuaOrErlangValue record) throws ConsoleException {
-        String id = record.get(2).text();
-        Instant time = EjabberdTerms.time(record.get(3));
-        Element message = EjabberdTerms.element(record.get(6), Namespaces.CLIENT);
-        if (record.get(8).is("groupchat")) {
+        record.leaveOut("peer", "bare_peer", "nick", "origin_id");
+        String id = record.get("id").text();
+        Instant time = EjabberdTerms.time(record.get("timestamp"));
+        Element message = EjabberdTerms.element(record.get("packet"), Namespaces.CLIENT);
+        if (record.get("type").oneOf("chat", "groupchat").equals("groupchat")) {
+            Jid sender = Jid.parse(EjabberdTerms.address(record.get("peer")));
+            record.get("peer").markRead();
             sink.roomMessage(
                     owner(record),
-                    id,
-                    time,
-                    record.get(7).text(),
-                    Jid.parse(EjabberdTerms.address(record.get(4))),
-                    message);
+                    new ImportedRoomMessage(id, time, record.get("nick").text(), sender, false, message));
         } else {
             sink.archivedMessage(owner(record), id, time, message);
         }
     }
 
-    private void read(ImportSink sink, RecordHandler handler) throws IOException, ConsoleException {
+    /** Passes the records of some tables to their handlers, and notes which tables the dump has. */
+    private void read(ImportSink sink, Map<String, RecordHandler> handlers) throws IOException, ConsoleException {
         try (ErlangReader reader = new ErlangReader(new ByteScanner(name, files.open(name)))) {
+            Supplier<String> position = () -> name + ", line " + reader.line();
             for (LuaOrErlangValue next = reader.next(); next != null; next = reader.next()) {
                 LuaOrErlangValue record = next;
-                sink.attempt(
-                        () -> name + ", line " + reader.line(),
-                        () -> handler.accept(record.get(0).text(), record));
+                String table = record.items().isEmpty()
+                        ? "without a name"
+                        : record.get(0).textOr("without a name");
+                RecordHandler handler = handlers.get(table);
+                if (table.equals("tables")) {
+                    sink.attempt(position, () -> layouts.readHeader(record));
+                } else if (tables.add(table) && tables.size() > MAX_TABLES) {
+                    throw new DamagedInputException(
+                            name, reader.line(), 1, "the dump has more than " + MAX_TABLES + " tables");
+                } else if (handler != null) {
+                    sink.consume(
+                            "the table " + table,
+                            position,
+                            record,
+                            () -> handler.accept(layouts.withFieldNames(table, record)));
+                }
             }
         }
     }

@@ -35,11 +35,13 @@ final class SqlTableFiles {
 
     private final InputFiles files;
     private final String directory;
+    private final List<String> entries;
     private final Set<String> unread;
 
     SqlTableFiles(InputFiles files, String directory, List<String> entries) {
         this.files = files;
         this.directory = directory;
+        this.entries = entries;
         this.unread = new TreeSet<>(entries);
     }
 
@@ -50,19 +52,28 @@ final class SqlTableFiles {
 
     /** Passes each row of a table to the handler. Does nothing if the table has no file. */
     void read(String table, ImportSink sink, RowHandler handler) throws IOException, ConsoleException {
-        if (!unread.remove(table + SUFFIX)) {
+        if (!entries.contains(table + SUFFIX)) {
             return;
         }
+        unread.remove(table + SUFFIX);
         String name = directory + "/" + table + SUFFIX;
         RecordLimitedInput in = new RecordLimitedInput(files.open(name), ByteScanner.MAX_RECORD_BYTES);
         try (in;
                 JsonParser json = JSON.createParser(in)) {
-            for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
+            if (json.nextToken() == null) {
+                // sqlite3 writes nothing for a table without rows, but neither does a command that has failed.
+                sink.leftOut("empty files", table + SUFFIX);
+            }
+            for (JsonToken token = json.currentToken(); token != null; token = json.nextToken()) {
                 in.startRecord();
                 if (token == JsonToken.START_OBJECT) {
                     LuaOrErlangValue row = row(json, in);
-                    sink.attempt(
-                            () -> name + ", line " + json.currentLocation().getLineNr(), () -> handler.accept(row));
+                    row.leaveOut("created_at");
+                    sink.consume(
+                            "the table " + table,
+                            () -> name + ", line " + json.currentLocation().getLineNr(),
+                            row,
+                            () -> handler.accept(row));
                 } else if (token.isScalarValue()) {
                     throw new JsonParseException(json, "a row must be a JSON object");
                 }
@@ -88,11 +99,14 @@ final class SqlTableFiles {
                 throw new JsonParseException(json, "a row has more than " + MAX_COLUMNS + " columns");
             }
             JsonToken value = json.nextToken();
-            if (value.isScalarValue() && value != JsonToken.VALUE_NULL) {
+            if (!value.isScalarValue()) {
+                // No column of ejabberd has this form. The placeholder makes the column appear in the report.
+                columns.put(column, LuaOrErlangValue.of(List.of(LuaOrErlangValue.of(json.getText()))));
+            } else if (value != JsonToken.VALUE_NULL) {
                 columns.put(column, LuaOrErlangValue.of(json.getText()));
             }
             json.skipChildren();
         }
-        return new LuaOrErlangValue(null, List.of(), columns);
+        return LuaOrErlangValue.of(List.of(), columns);
     }
 }

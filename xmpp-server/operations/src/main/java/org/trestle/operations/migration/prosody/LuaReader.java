@@ -42,6 +42,12 @@ final class LuaReader implements Closeable {
         return value;
     }
 
+    /** Evaluates a value as a condition. In Lua, every value except {@code nil} and {@code false} is true. */
+    static boolean isTrue(LuaOrErlangValue value) {
+        value.markRead();
+        return value.isScalar() ? !value.is("false") : !value.isEmpty();
+    }
+
     long line() {
         return in.line();
     }
@@ -59,7 +65,7 @@ final class LuaReader implements Closeable {
         if (word.isEmpty()) {
             throw in.unexpected("a value");
         }
-        return word.equals("nil") ? LuaOrErlangValue.EMPTY : LuaOrErlangValue.of(word);
+        return word.equals("nil") ? LuaOrErlangValue.empty() : LuaOrErlangValue.of(word);
     }
 
     private LuaOrErlangValue table(int depth) throws IOException {
@@ -90,7 +96,7 @@ final class LuaReader implements Closeable {
                 throw in.unexpected("\";\" or \"}\"");
             }
         }
-        return new LuaOrErlangValue(null, items, fields);
+        return LuaOrErlangValue.of(items, fields);
     }
 
     private LuaOrErlangValue string(int quote) throws IOException {

@@ -8,13 +8,14 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.trestle.auth.scram.ScramKey;
-import org.trestle.feature.muc.model.RoomConfig;
-import org.trestle.feature.muc.model.RoomPrivacySettings;
+import java.util.Set;
+import org.trestle.feature.pubsub.model.PubSubConfig;
+import org.trestle.feature.pubsub.model.PubSubOption;
 import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.ImportXmlElements;
+import org.trestle.operations.migration.source.ImportedAccount;
 import org.trestle.operations.migration.source.ImportedPepNode;
-import org.trestle.operations.migration.source.ImportedRoom;
+import org.trestle.operations.migration.source.ImportedRoomMessage;
 import org.trestle.operations.migration.source.LuaOrErlangValue;
 import org.trestle.operations.migration.source.ScramCredentials;
 import org.trestle.protocol.jid.BareJid;
@@ -43,27 +44,34 @@ final class ProsodyRecords {
         this.sink = sink;
     }
 
-    void account(BareJid account, LuaOrErlangValue data) throws ConsoleException {
-        if (data.get("disabled").flagOr(false)) {
-            throw new IllegalArgumentException("the account is disabled in Prosody");
+    void account(BareJid jid, LuaOrErlangValue data) throws ConsoleException {
+        ImportedAccount account = new ImportedAccount(jid);
+        data.leaveOut("created", "updated", "disabled_meta");
+        if (LuaReader.isTrue(data.get("disabled"))) {
+            account.disable();
         }
-        List<ScramKey> keys = new ArrayList<>();
+        sink.attempt(
+                () -> "the password of " + jid,
+                () -> account.setPassword(data.get("password").textOr("")));
         if (data.get("stored_key").isScalar()) {
+            byte[] salt = data.get("salt").isScalar() ? data.get("salt").bytes() : new byte[0];
+            String iterations = data.get("iteration_count").textOr("0");
+            String storedKey = data.get("stored_key").text();
+            String serverKey = data.get("server_key").textOr("");
             HexFormat hex = HexFormat.of();
             sink.attempt(
-                    () -> "the password of " + account,
-                    () -> keys.add(ScramCredentials.of(
-                            data.get("salt").bytes(),
-                            data.get("iteration_count").number(),
-                            hex.parseHex(data.get("stored_key").text()),
-                            hex.parseHex(data.get("server_key").text()))));
+                    () -> "the password of " + jid,
+                    () -> account.addKey(ScramCredentials.of(
+                            salt, Long.parseLong(iterations), hex.parseHex(storedKey), hex.parseHex(serverKey))));
         }
-        sink.account(
-                account, data.get("password").isScalar() ? data.get("password").text() : null, keys);
+        if (data.hasUnreadExcept(Set.of())) {
+            account.markUnknownSettings();
+        }
+        sink.account(account);
     }
 
     void roster(BareJid account, LuaOrErlangValue roster) throws ConsoleException {
-        for (Map.Entry<String, LuaOrErlangValue> each : roster.fields().entrySet()) {
+        for (Map.Entry<String, LuaOrErlangValue> each : roster.entries().entrySet()) {
             LuaOrErlangValue item = each.getValue();
             if (!each.getKey().equals(LuaReader.METADATA) && !each.getKey().equals("pending")) {
                 sink.attempt(
@@ -75,26 +83,32 @@ final class ProsodyRecords {
                                         item.get("name").textOr(""),
                                         item.get("subscription").textOr("none"),
                                         item.get("ask").is("subscribe"),
-                                        item.get("groups").fields().keySet())));
+                                        item.get("approved").flagOr(false),
+                                        item.get("groups").keys())));
             }
         }
         Map<String, LuaOrErlangValue> pending =
-                new LinkedHashMap<>(roster.get("pending").fields());
-        pending.putAll(roster.get(LuaReader.METADATA).get("pending").fields());
+                new LinkedHashMap<>(roster.get("pending").entries());
+        LuaOrErlangValue metadata = roster.entries().getOrDefault(LuaReader.METADATA, LuaOrErlangValue.empty());
+        metadata.leaveOut("version");
+        pending.putAll(metadata.get("pending").entries());
         for (Map.Entry<String, LuaOrErlangValue> request : pending.entrySet()) {
             sink.attempt(
                     () -> "the request of " + request.getKey() + " to " + account,
                     () -> sink.subscriptionRequest(
                             account,
-                            request.getValue().isScalar()
+                            request.getValue().is("true")
                                     ? ImportXmlElements.subscriptionRequest(request.getKey(), "")
                                     : element(request.getValue(), Namespaces.CLIENT)));
         }
     }
 
     void blockList(BareJid account, LuaOrErlangValue list) throws ConsoleException {
-        for (String jid : list.fields().keySet()) {
-            if (!jid.equals(LuaReader.METADATA)) {
+        for (Map.Entry<String, LuaOrErlangValue> each : list.entries().entrySet()) {
+            String jid = each.getKey();
+            if (jid.equals(LuaReader.METADATA)) {
+                each.getValue().leaveOut("created", "modified", "migrated");
+            } else if (LuaReader.isTrue(each.getValue())) {
                 sink.attempt(
                         () -> "the blocked address " + jid + " of " + account,
                         () -> sink.blocked(account, Jid.of(jid)));
@@ -107,7 +121,7 @@ final class ProsodyRecords {
     }
 
     void privateXml(BareJid account, LuaOrErlangValue elements) throws ConsoleException {
-        for (Map.Entry<String, LuaOrErlangValue> each : elements.fields().entrySet()) {
+        for (Map.Entry<String, LuaOrErlangValue> each : elements.entries().entrySet()) {
             sink.attempt(
                     () -> "the private XML " + each.getKey() + " of " + account,
                     () -> sink.privateXml(account, element(each.getValue(), "")));
@@ -115,17 +129,33 @@ final class ProsodyRecords {
     }
 
     void pepNodes(BareJid account, LuaOrErlangValue nodes) throws ConsoleException {
-        for (Map.Entry<String, LuaOrErlangValue> each : nodes.fields().entrySet()) {
+        for (Map.Entry<String, LuaOrErlangValue> each : nodes.entries().entrySet()) {
             LuaOrErlangValue node = each.getValue();
             Map<String, List<String>> options = new HashMap<>();
+            // Prosody 0.11 stored only "true" for a node with the default configuration.
+            node.is("true");
+            node.get("name").is(each.getKey());
             node.get("config")
-                    .fields()
-                    .forEach((name, value) ->
-                            options.put("pubsub#" + NODE_OPTIONS.getOrDefault(name, name), List.of(value.textOr(""))));
+                    .entries()
+                    .forEach((name, value) -> options.put(
+                            "pubsub#" + NODE_OPTIONS.getOrDefault(name, name),
+                            value.isScalar()
+                                    ? List.of(value.text())
+                                    : value.items().stream()
+                                            .map(LuaOrErlangValue::text)
+                                            .toList()));
+            // Prosody omits its default, whereas the import of a vCard may already have created the node as public.
+            if (PubSubConfig.ofPepNode(each.getKey())
+                    .text(PubSubOption.ACCESS_MODEL)
+                    .equals("presence")) {
+                options.putIfAbsent(PubSubOption.ACCESS_MODEL.field(), List.of("presence"));
+            }
             Map<String, String> affiliations = new HashMap<>();
-            node.get("affiliations").fields().forEach((jid, value) -> affiliations.put(jid, value.textOr("none")));
-            List<String> subscribers =
-                    List.copyOf(node.get("subscribers").fields().keySet());
+            node.get("affiliations").entries().forEach((jid, value) -> affiliations.put(jid, value.textOr("")));
+            Map<String, LuaOrErlangValue> subscriptions =
+                    node.get("subscribers").entries();
+            subscriptions.values().forEach(subscription -> subscription.is("true"));
+            List<String> subscribers = List.copyOf(subscriptions.keySet());
             sink.attempt(
                     () -> "the node " + each.getKey() + " of " + account,
                     () -> sink.pepNode(
@@ -134,19 +164,20 @@ final class ProsodyRecords {
     }
 
     void pepItem(BareJid account, String node, LuaOrErlangValue item) throws ConsoleException {
+        item.leaveOut("when");
         sink.pepItem(account, node, item.get("key").text(), stored(item, ""));
     }
 
     void archivePreferences(BareJid account, LuaOrErlangValue preferences) throws ConsoleException {
         List<String> always = new ArrayList<>();
         List<String> never = new ArrayList<>();
-        preferences.fields().forEach((jid, archived) -> {
+        preferences.entries().forEach((jid, archived) -> {
             if (!jid.equals(LuaReader.METADATA)) {
-                (archived.is("true") ? always : never).add(jid);
+                (archived.flagOr(false) ? always : never).add(jid);
             }
         });
         LuaOrErlangValue rule = preferences.get(LuaReader.METADATA);
-        String byDefault = rule.is("roster") ? "roster" : rule.is("false") ? "never" : "always";
+        String byDefault = rule.is("true") ? "always" : rule.is("false") ? "never" : rule.textOr("always");
         sink.archivePreferences(account, ImportXmlElements.archivePreferences(byDefault, always, never));
     }
 
@@ -155,6 +186,7 @@ final class ProsodyRecords {
     }
 
     void offlineMessage(BareJid account, LuaOrErlangValue item) throws ConsoleException {
+        item.leaveOut("key");
         sink.offlineMessage(account, time(item), stored(item, Namespaces.CLIENT));
     }
 
@@ -168,93 +200,16 @@ final class ProsodyRecords {
         String sender = details == null ? null : details.attribute("jid");
         sink.roomMessage(
                 room,
-                item.get("key").text(),
-                time(item),
-                nickname(ImportXmlElements.required(message, "from")),
-                sender == null ? null : Jid.parse(sender),
-                message);
+                new ImportedRoomMessage(
+                        item.get("key").text(),
+                        time(item),
+                        nickname(ImportXmlElements.required(message, "from")),
+                        sender == null ? null : Jid.parse(sender),
+                        false,
+                        message));
     }
 
-    /**
-     * Converts a persistent room. Prosody omits the settings that were never changed, so the defaults of Prosody 0.12
-     * are used for them.
-     */
-    void room(BareJid address, LuaOrErlangValue room) throws ConsoleException {
-        LuaOrErlangValue data = room.get("_data");
-        // Prosody replaces a destroyed room with a persistent tombstone, which reserves the address for some time.
-        if (data.get("destroyed").flagOr(false)) {
-            throw new IllegalArgumentException("the room was destroyed");
-        }
-        if (!data.get("persistent").flagOr(false)) {
-            throw new IllegalArgumentException("the room is temporary");
-        }
-        boolean membersOnly = data.get("members_only").flagOr(false);
-        RoomConfig config = new RoomConfig(
-                data.get("name").textOr(""),
-                data.get("description").textOr(""),
-                data.get("language").textOr(""),
-                true,
-                !data.get("hidden").flagOr(false),
-                membersOnly,
-                data.get("moderated").flagOr(false),
-                data.get("whois").is("anyone"),
-                !membersOnly || data.get("allow_member_invites").flagOr(false),
-                data.get("changesubject").flagOr(false),
-                data.get("password").textOr(""),
-                0,
-                Math.min(Integer.parseInt(data.get("history_length").textOr("20")), RoomConfig.MAX_HISTORY_MESSAGES));
-        LuaOrErlangValue broadcast = data.get("presence_broadcast");
-        List<String> roles = RoomPrivacySettings.ROLES.stream()
-                .filter(role ->
-                        broadcast.fields().isEmpty() || broadcast.get(role).flagOr(false))
-                .toList();
-        Map<String, String> affiliations = new LinkedHashMap<>();
-        for (LuaOrErlangValue table : List.of(room, room.get("_affiliations"))) {
-            table.fields().forEach((jid, affiliation) -> {
-                if (!jid.equals("_jid") && !jid.equals("jid") && affiliation.isScalar()) {
-                    affiliations.put(jid, affiliation.text());
-                }
-            });
-        }
-        Map<String, String> nicknames = new HashMap<>();
-        room.get("_affiliation_data").fields().forEach((jid, details) -> {
-            if (details.get("reserved_nickname").isScalar()) {
-                nicknames.put(jid, details.get("reserved_nickname").text());
-            }
-        });
-        sink.room(new ImportedRoom(
-                address,
-                config,
-                new RoomPrivacySettings(privateMessages(address, data), roles, List.of()),
-                data.get("archiving").flagOr(true),
-                affiliations,
-                nicknames,
-                data.get("subject").textOr(""),
-                nickname(data.get("subject_from").textOr("")),
-                null));
-    }
-
-    /** Returns who may send private messages. A restriction without an equivalent becomes a stricter one. */
-    private String privateMessages(BareJid room, LuaOrErlangValue data) {
-        String senders = data.get("allow_pm").textOr("visitor");
-        String allowed = switch (senders) {
-            case "visitor", "everyone" -> "anyone";
-            case "participant", "participants" -> "participants";
-            case "moderator", "moderators" -> "moderators";
-            case "none" -> "none";
-            default -> {
-                sink.skipped(
-                        "allow_pm = " + senders + " of " + room, "it has no equivalent, so nobody may write privately");
-                yield "none";
-            }
-        };
-        if (!allowed.equals("anyone") && data.get("allow_modpm").flagOr(false)) {
-            sink.skipped("allow_modpm of " + room, "private messages to moderators are restricted like all others");
-        }
-        return allowed;
-    }
-
-    private static String nickname(String occupant) {
+    static String nickname(String occupant) {
         int slash = occupant.indexOf('/');
         return slash < 0 ? "" : occupant.substring(slash + 1);
     }
@@ -271,6 +226,7 @@ final class ProsodyRecords {
      * it stored the item.
      */
     private static Element stored(LuaOrErlangValue item, String namespace) {
+        item.leaveOut("with");
         Element element = element(item, namespace);
         List<Attribute> attributes = element.attributes().stream()
                 .filter(each -> !each.name().equals("stamp") && !each.name().equals("stamp_legacy"))
@@ -281,13 +237,15 @@ final class ProsodyRecords {
     private static Element element(LuaOrErlangValue stanza, String inherited) {
         String namespace = stanza.get("attr").get("xmlns").textOr(inherited);
         List<Attribute> attributes = new ArrayList<>();
-        stanza.get("attr").fields().forEach((name, value) -> {
+        stanza.get("attr").entries().forEach((name, value) -> {
             int separator = Math.max(name.indexOf(NAMESPACE_SEPARATOR), name.indexOf('|'));
             Attribute attribute = separator < 0
                     ? ImportXmlElements.attribute(name, value.text())
                     : new Attribute(name.substring(0, separator), name.substring(separator + 1), value.text());
             if (attribute != null) {
                 attributes.add(attribute);
+            } else if (!name.startsWith("xmlns")) {
+                throw new IllegalArgumentException("the attribute " + name + " has an undeclared prefix");
             }
         });
         // Sort the attributes, because Lua tables have no order and a repeated import must produce the same bytes.

@@ -2,10 +2,7 @@ package org.trestle.operations.migration.source;
 
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.util.List;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.trestle.auth.scram.ScramKey;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.xml.Element;
@@ -24,11 +21,10 @@ public interface ImportSink {
         void run() throws ConsoleException;
     }
 
-    /**
-     * Receives an account. An account with neither a password nor SCRAM keys cannot log in until an operator sets a
-     * password.
-     */
-    void account(BareJid account, @Nullable String password, List<ScramKey> keys) throws ConsoleException;
+    void account(ImportedAccount account) throws ConsoleException;
+
+    /** Receives a group. It must be called after its members have been passed to {@link #account}, in the second pass. */
+    void group(ImportedGroup group) throws ConsoleException;
 
     void room(ImportedRoom room) throws ConsoleException;
 
@@ -40,7 +36,8 @@ public interface ImportSink {
 
     void blocked(BareJid account, Jid jid) throws ConsoleException;
 
-    void vCard(BareJid account, Element vCard) throws ConsoleException;
+    /** Receives the vCard of an account or a room. */
+    void vCard(BareJid owner, Element vCard) throws ConsoleException;
 
     void privateXml(BareJid account, Element element) throws ConsoleException;
 
@@ -60,12 +57,25 @@ public interface ImportSink {
 
     void offlineMessage(BareJid account, Instant time, Element message) throws ConsoleException;
 
-    /** @param sender the real address of the occupant, or null if it was not recorded */
-    void roomMessage(BareJid room, String id, Instant time, String nickname, @Nullable Jid sender, Element message)
-            throws ConsoleException;
+    void roomMessage(BareJid room, ImportedRoomMessage message) throws ConsoleException;
 
     /** Reports something that is not imported, with its owner or its position in the input. */
     void skipped(String what, String reason);
+
+    /** Reports a field that is not imported. All records of one kind that have this field share one line of the report. */
+    void skippedField(String kind, String field, Supplier<String> position);
+
+    /** Names data that only the former server needs, such as an index. The name must not come from the input. */
+    void leftOut(String kind, String name);
+
+    /** Runs a step that converts a record, and then reports each of the record's fields that the step has not read. */
+    default void consume(String kind, Supplier<String> position, TrackedInput record, Step step)
+            throws ConsoleException {
+        attempt(position, () -> {
+            step.run();
+            record.listUnread(field -> skippedField(kind, field, position), field -> leftOut(kind, field));
+        });
+    }
 
     /** Runs a step, and reports its record as skipped if the record is invalid. */
     default void attempt(Supplier<String> what, Step step) throws ConsoleException {

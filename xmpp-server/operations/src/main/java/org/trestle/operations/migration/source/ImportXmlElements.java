@@ -17,9 +17,19 @@ public final class ImportXmlElements {
     public static final String UNSUPPORTED_PRIVACY_RULE =
             "of privacy lists, only the addresses that the default list blocks completely are imported";
 
+    public static final String UNSUPPORTED_DATA = "this kind of data is not imported";
+
+    /** ejabberd records the ban of an account in that account's private XML. */
+    public static final String EJABBERD_BAN = "jabber:ejabberd:banned";
+
     private static final String XML_NAMESPACE = "http://www.w3.org/XML/1998/namespace";
 
     private ImportXmlElements() {}
+
+    /** Returns whether an element of private XML is a ban of ejabberd. Lifting a ban may leave an empty element. */
+    public static boolean isBan(Element element) {
+        return element.namespace().equals(EJABBERD_BAN) && !element.children().isEmpty();
+    }
 
     public static String required(Element element, String attribute) {
         String value = element.attribute(attribute);
@@ -57,12 +67,18 @@ public final class ImportXmlElements {
     }
 
     public static Element rosterItem(
-            String jid, String name, @Nullable String subscription, boolean pendingOut, Collection<String> groups) {
+            String jid,
+            String name,
+            @Nullable String subscription,
+            boolean pendingOut,
+            boolean approved,
+            Collection<String> groups) {
         Element.Builder item = Element.of("item", ROSTER)
                 .attribute("jid", jid)
                 .attribute("name", name.isEmpty() ? null : name)
                 .attribute("subscription", subscription)
-                .attribute("ask", pendingOut ? "subscribe" : null);
+                .attribute("ask", pendingOut ? "subscribe" : null)
+                .attribute("approved", approved ? "true" : null);
         groups.forEach(group -> item.child("group", group));
         return item.build();
     }

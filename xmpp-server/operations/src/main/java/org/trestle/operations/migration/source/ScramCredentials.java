@@ -1,6 +1,7 @@
 package org.trestle.operations.migration.source;
 
 import java.util.Base64;
+import java.util.Locale;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.ScramHash;
@@ -28,6 +29,21 @@ public final class ScramCredentials {
         boolean twice = hash(decoder.decode(storedKey).length) == null;
         Function<String, byte[]> decode = text -> twice ? decoder.decode(decoder.decode(text)) : decoder.decode(text);
         return of(decode.apply(salt), iterations, decode.apply(storedKey), decode.apply(serverKey));
+    }
+
+    /**
+     * Returns the key if its hash function is the one that the input names. The length alone cannot tell SHA-256 from
+     * SHA3-256.
+     *
+     * @param name a SASL mechanism, or ejabberd's name of the function
+     */
+    public static ScramKey requireHash(ScramKey key, String name) {
+        String normalized =
+                name.toUpperCase(Locale.ROOT).replaceFirst("^SHA$", "SHA1").replaceFirst("^SHA(\\d+)$", "SCRAM-SHA-$1");
+        if (!normalized.equals(key.hash().mechanism())) {
+            throw new IllegalArgumentException("the hash function " + name + " is unknown, or does not match the keys");
+        }
+        return key;
     }
 
     private static @Nullable ScramHash hash(int keyBytes) {

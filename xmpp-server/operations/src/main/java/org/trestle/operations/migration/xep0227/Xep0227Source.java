@@ -3,20 +3,17 @@ package org.trestle.operations.migration.xep0227;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.BiConsumer;
-import java.util.function.Function;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.scram.ScramKey;
 import org.trestle.operations.migration.source.DamagedInputException;
 import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.ImportSource;
-import org.trestle.operations.migration.source.ImportXmlElements;
 import org.trestle.operations.migration.source.InputFiles;
-import org.trestle.operations.migration.source.ScramCredentials;
+import org.trestle.operations.migration.source.TrackedElement;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.xml.Element;
@@ -27,6 +24,23 @@ public final class Xep0227Source implements ImportSource {
     public static final String NAMESPACE = "urn:xmpp:pie:0";
     public static final String SCRAM = NAMESPACE + "#scram";
     public static final String ARCHIVE = NAMESPACE + "#mam";
+
+    /** The namespace in which an export describes what XEP-0227 lacks: rooms, groups, and the status of accounts. */
+    public static final String EXTENSION = "urn:trestle:export:0";
+
+    /**
+     * Replaces {@code <host>} for the disabled accounts, whose {@code <user>} elements are in the extension's namespace too.
+     * Another server would ignore a mere attribute and let them log in, and ejabberd takes every child of a host for a user.
+     */
+    public static final String DISABLED_HOST = "disabled-host";
+
+    /**
+     * The element for a roster without the contacts that groups have added. The standard roster, which other servers
+     * read, includes those contacts and then has an attribute of this name.
+     */
+    public static final String OWN_ROSTER = "own-roster";
+
+    static final String KIND = "XEP-0227";
 
     private static final String XINCLUDE = "http://www.w3.org/2001/XInclude";
 
@@ -39,14 +53,19 @@ public final class Xep0227Source implements ImportSource {
     /** A host is the root of its file, or a child of the root. */
     private static final int MAX_HOST_DEPTH = 2;
 
-    private static final int MAX_KEYS_PER_USER = 16;
-
     private interface UserReader {
-        void read(XmlFile file, BareJid account) throws IOException, ConsoleException;
+        void read(XmlFile file, TrackedElement user, BareJid account) throws IOException, ConsoleException;
+    }
+
+    /** Reads a room or a group. */
+    private interface ExtensionReader {
+        void read(XmlFile file) throws IOException, ConsoleException;
     }
 
     private final InputFiles files;
     private final List<String> names;
+    private final List<String> otherEntries;
+    private final Set<String> opened = new HashSet<>();
 
     /**
      * Whether some user's vCard or private XML follows that user's PEP data. The PEP data is then read in a pass of its
@@ -54,7 +73,9 @@ public final class Xep0227Source implements ImportSource {
      */
     private boolean pepNeedsOwnPass;
 
-    public Xep0227Source(InputFiles files, List<String> names) {
+    /** @param otherEntries the other paths in the directory of the documents, which are reported unless a document includes them */
+    public Xep0227Source(InputFiles files, List<String> names, List<String> otherEntries) {
+        this.otherEntries = List.copyOf(otherEntries);
         this.files = files;
         this.names = List.copyOf(names);
     }
@@ -66,72 +87,79 @@ public final class Xep0227Source implements ImportSource {
 
     @Override
     public void readOwners(ImportSink sink) throws IOException, ConsoleException {
-        Pass pass = new Pass((file, account) -> readCredentials(file, account, sink), sink::skipped);
-        for (String name : names) {
-            pass.file(name, null, 0);
+        new Pass(sink, true, (file, user, jid) -> readAccount(file, user, jid, sink), file -> {
+                    if (file.tag().is("room", EXTENSION)) {
+                        RoomElements.readSettings(file, sink);
+                    }
+                })
+                .run();
+        for (String path : otherEntries) {
+            if (opened.stream().noneMatch(name -> path.endsWith("/") ? name.startsWith(path) : name.equals(path))) {
+                sink.skipped("the file " + path, "it is neither an XEP-0227 document nor included by one");
+            }
         }
     }
 
     @Override
     public void readData(ImportSink sink) throws IOException, ConsoleException {
+        readData(sink, tag -> !pepNeedsOwnPass || !Xep0227UserReader.isPep(tag), file -> {
+            if (file.tag().is("room", EXTENSION)) {
+                RoomElements.readArchive(file, sink);
+            } else {
+                GroupElements.read(file, sink);
+            }
+        });
         if (pepNeedsOwnPass) {
-            readData(sink, tag -> !Xep0227UserReader.isPep(tag));
-            readData(sink, Xep0227UserReader::isPep);
-        } else {
-            readData(sink, tag -> true);
+            readData(sink, Xep0227UserReader::isPep, file -> {});
         }
     }
 
-    private void readData(ImportSink sink, Predicate<Element> selected) throws IOException, ConsoleException {
-        Pass pass = new Pass(
-                (file, account) -> new Xep0227UserReader(file, account, sink).read(selected), (what, reason) -> {});
-        for (String name : names) {
-            pass.file(name, null, 0);
-        }
+    private void readData(ImportSink sink, Predicate<Element> selected, ExtensionReader extensions)
+            throws IOException, ConsoleException {
+        new Pass(sink, false, (file, user, jid) -> new Xep0227UserReader(file, jid, sink).read(selected), extensions)
+                .run();
     }
 
-    private void readCredentials(XmlFile file, BareJid account, ImportSink sink) throws IOException, ConsoleException {
-        String password = file.tag().attribute("password");
-        List<ScramKey> keys = new ArrayList<>();
+    private void readAccount(XmlFile file, TrackedElement user, BareJid jid, ImportSink sink)
+            throws IOException, ConsoleException {
+        Xep0227AccountReader reader = new Xep0227AccountReader(file, jid, sink);
         boolean hasPep = false;
-        for (int user = file.depth(); file.nextChild(user); ) {
+        for (int depth = file.depth(); file.nextChild(depth); ) {
             hasPep |= Xep0227UserReader.isPep(file.tag());
             pepNeedsOwnPass |= hasPep && Xep0227UserReader.isConvertedToPep(file.tag());
-            if (file.tag().is("scram-credentials", SCRAM)) {
-                if (keys.size() == MAX_KEYS_PER_USER) {
-                    throw file.damaged("a user has more than " + MAX_KEYS_PER_USER + " SCRAM credentials");
-                }
-                Element credentials = file.element();
-                sink.attempt(() -> "the password of " + account, () -> keys.add(key(credentials)));
+            reader.readChild();
+        }
+        reader.finish(user);
+    }
+
+    /** One pass over all files of the export. Only the first reports what is unknown outside the users' elements. */
+    private final class Pass {
+        private final ImportSink sink;
+        private final boolean first;
+        private final UserReader users;
+        private final ExtensionReader extensions;
+
+        Pass(ImportSink sink, boolean first, UserReader users, ExtensionReader extensions) {
+            this.sink = sink;
+            this.first = first;
+            this.users = users;
+            this.extensions = extensions;
+        }
+
+        void run() throws IOException, ConsoleException {
+            for (String name : names) {
+                file(name, null, 0);
             }
         }
-        sink.attempt(account::toString, () -> sink.account(account, password, keys));
-    }
 
-    private static ScramKey key(Element credentials) {
-        Function<String, String> value = name ->
-                ImportXmlElements.required(credentials, name, SCRAM).text().strip();
-        return ScramCredentials.ofBase64(
-                value.apply("salt"),
-                Long.parseLong(value.apply("iter-count")),
-                value.apply("stored-key"),
-                value.apply("server-key"));
-    }
-
-    /**
-     * One pass over all files of the export. Unknown elements outside {@code <user>} are reported only in the first
-     * pass.
-     */
-    private final class Pass {
-        private final UserReader users;
-        private final BiConsumer<String, String> skipped;
-
-        Pass(UserReader users, BiConsumer<String, String> skipped) {
-            this.users = users;
-            this.skipped = skipped;
+        private void skipped(String what, String reason) {
+            if (first) {
+                sink.skipped(what, reason);
+            }
         }
 
-        void file(String name, @Nullable String host, int includes) throws IOException, ConsoleException {
+        private void file(String name, @Nullable String host, int includes) throws IOException, ConsoleException {
+            opened.add(name);
             try (XmlFile file = new XmlFile(name, files.open(name))) {
                 while (file.nextChild(0)) {
                     if (!file.tag().namespace().equals(NAMESPACE)) {
@@ -144,20 +172,29 @@ public final class Xep0227Source implements ImportSource {
 
         private void element(XmlFile file, @Nullable String host, int includes) throws IOException, ConsoleException {
             Element tag = file.tag();
-            if (file.depth() <= MAX_HOST_DEPTH && (tag.is("server-data", NAMESPACE) || tag.is("host", NAMESPACE))) {
+            if (file.depth() <= MAX_HOST_DEPTH
+                    && (tag.is("server-data", NAMESPACE)
+                            || tag.is("host", NAMESPACE)
+                            || tag.is(DISABLED_HOST, EXTENSION))) {
+                if (first) {
+                    TrackedElement attributes = new TrackedElement(tag);
+                    sink.consume(KIND, file::position, attributes, () -> attributes.attribute("jid"));
+                }
                 for (int parent = file.depth(); file.nextChild(parent); ) {
                     element(file, tag.attribute("jid"), includes);
                 }
             } else if (tag.is("include", XINCLUDE)) {
                 file(included(file, tag, includes), host, includes + 1);
-            } else if (!tag.is("user", NAMESPACE)) {
-                skipped.accept(file.position(), "<" + tag.name() + "> is not part of XEP-0227");
+            } else if (tag.is("room", EXTENSION) || tag.is("group", EXTENSION)) {
+                extensions.read(file);
+            } else if (!tag.is("user", NAMESPACE) && !tag.is("user", EXTENSION)) {
+                skipped(file.position(), "<" + tag.name() + "> is not part of XEP-0227");
             } else if (host != null
                     && tag.attribute("name") != null
                     && Jid.parse(tag.attribute("name") + "@" + host) instanceof BareJid account) {
-                users.read(file, account);
+                users.read(file, new TrackedElement(tag), account);
             } else {
-                skipped.accept(
+                skipped(
                         "the user " + tag.attribute("name") + " (" + file.position() + ")",
                         "its name and host are not a valid address");
             }

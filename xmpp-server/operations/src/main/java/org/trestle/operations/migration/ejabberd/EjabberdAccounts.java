@@ -1,0 +1,48 @@
+package org.trestle.operations.migration.ejabberd;
+
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.trestle.operations.migration.source.ImportSink;
+import org.trestle.operations.migration.source.ImportedAccount;
+import org.trestle.operations.migration.source.LuaOrErlangValue;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.runtime.shell.ConsoleException;
+
+/**
+ * Collects the accounts from ejabberd's database. An account has one record for each hash function, in no particular
+ * order, and its ban is in yet another table.
+ */
+final class EjabberdAccounts {
+    private final Map<BareJid, ImportedAccount> accounts = new LinkedHashMap<>();
+    private final Set<BareJid> banned = new HashSet<>();
+
+    /**
+     * Reads one record of an account.
+     *
+     * @param credentials adds the record's password or key to the account
+     */
+    void add(ImportSink sink, BareJid jid, LuaOrErlangValue record, Consumer<ImportedAccount> credentials)
+            throws ConsoleException {
+        ImportedAccount account = accounts.computeIfAbsent(jid, ImportedAccount::new);
+        sink.attempt(() -> "the password of " + jid, () -> credentials.accept(account));
+        if (record.hasUnreadExcept(Set.of())) {
+            account.markUnknownSettings();
+        }
+    }
+
+    void ban(BareJid jid) {
+        banned.add(jid);
+    }
+
+    void sendTo(ImportSink sink) throws ConsoleException {
+        for (ImportedAccount account : accounts.values()) {
+            if (banned.contains(account.jid())) {
+                account.disable();
+            }
+            sink.attempt(account.jid()::toString, () -> sink.account(account));
+        }
+    }
+}
