@@ -188,6 +188,38 @@ async function bridges() {
   await finish("Close");
 }
 
+async function gateways() {
+  await open("Call bridges");
+  await button("Add call bridge").click();
+  await dialog.getByLabel("Name").fill("irc");
+  await page.keyboard.press("Enter");
+  await dialog.locator("code").waitFor();
+  await finish("Close");
+  await button("Make gateway: irc").click();
+  await dialog.getByLabel("to confirm").fill("irc");
+  await finish("Make gateway");
+  await page.getByRole("table", { name: "Gateways" }).getByText("irc.trestle.test").waitFor();
+  await button("Delete: irc").click();
+  await dialog.getByLabel("to confirm").fill("irc");
+  await finish("Delete");
+  await text("No gateway yet");
+
+  await button("Add gateway").click();
+  await dialog.getByLabel("Name").fill("sms");
+  await page.keyboard.press("Enter");
+  const secret = (await dialog.locator("code").innerText()).trim();
+  await finish("Close");
+  await button("Show secret: sms").click();
+  await dialog.getByText(secret).waitFor();
+  await finish("Close");
+  await button("Permissions: sms").click();
+  for (const label of ["contact lists", "Upload files", "other servers"]) await dialog.getByLabel(label).check();
+  await picture("gateway-permissions");
+  await finish("Save");
+  await row("sms.trestle.test").filter({ hasText: "roster upload" }).getByText("yes").waitFor();
+  await picture("gateways");
+}
+
 async function relays() {
   await open("Relays");
   await button("Test the relays").click();
@@ -404,7 +436,7 @@ async function languagesOnAPhone() {
   }
 }
 
-for (const step of [importUsers, searchUsers, addUserByKeyboard, changeUser, sessions, rooms, bridges, federation, relays, spaces, log, lostConnection,
+for (const step of [importUsers, searchUsers, addUserByKeyboard, changeUser, sessions, rooms, bridges, gateways, federation, relays, spaces, log, lostConnection,
   certificates, liveCall, readOnlyAccount, languagesOnAPhone, charts, edgesAndAcme]) {
   try {
     const start = Date.now();

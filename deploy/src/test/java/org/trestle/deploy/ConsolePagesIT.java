@@ -62,7 +62,7 @@ final class ConsolePagesIT {
                         checks(node, host, bob, alice.get(SESSIONS - 1)),
                         "https://" + node.address() + ":" + node.sharedPort() + "/");
                 assertEquals(
-                        "importUsers searchUsers addUserByKeyboard changeUser sessions rooms bridges federation relays spaces log "
+                        "importUsers searchUsers addUserByKeyboard changeUser sessions rooms bridges gateways federation relays spaces log "
                                 + "lostConnection certificates liveCall readOnlyAccount languagesOnAPhone charts edgesAndAcme",
                         String.join(" ", steps),
                         bridge::toString);

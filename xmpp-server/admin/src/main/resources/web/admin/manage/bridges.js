@@ -1,8 +1,9 @@
-// The page for call bridges: their connections, secrets and permissions.
+// The page for call bridges: their connections, secrets and permissions. It also lists the gateways.
 import {el} from '../../shared/dom.js';
 import {commandLine, copyableText, emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatList, t} from '../../shared/i18n.js';
 import {execute, query, withNotesOf} from '../api.js';
+import {addGateway, convertToGateway, gatewayList} from './gateways.js';
 import {outcomeBadge, overallResult} from './probe-result.js';
 import {confirmAndRun, detailsDialog, formDialog} from './ui/dialogs.js';
 import {checkbox, textField} from './ui/fields.js';
@@ -26,6 +27,7 @@ const address = ({callbridge, domain}) => (domain ? `${callbridge}.${domain}` : 
 
 /** @param {import('./ui/layout.js').View} view */
 export function show(view) {
+  const gateways = gatewayList(view.signal);
   const list = pagedList({
     signal: view.signal, params: view.params, pollMillis: 5000, load,
     table: {label: t('nav.bridges'), actions, columns: [
@@ -46,11 +48,13 @@ export function show(view) {
     return [rowAction('test', t('test'), name, () => test(name)), ...forAdmins(
       rowAction('secret', t('bridge.secret.show'), name, () => showSecret(name)),
       rowAction('permissions', t('bridge.permissions'), name, () => changePermissions(bridge).then(list.refresh)),
+      rowAction('convert', t('gateway.convert'), name, () => convertToGateway(name).then(() => Promise.all([list.refresh(), gateways.refresh()]))),
       rowAction('delete', t('delete'), name, () => remove(name).then(list.refresh)))];
   }
 
-  showPage(view, {title: t('nav.bridges'), lead: t('bridges.lead'), actions: forAdmins(button(t('bridge.add'), () => add().then(list.refresh), 'main'))},
-    card('', list.element));
+  showPage(view, {title: t('nav.bridges'), lead: t('bridges.lead'),
+    actions: forAdmins(button(t('gateway.add'), () => addGateway().then(gateways.refresh)), button(t('bridge.add'), () => add().then(list.refresh), 'main'))},
+  card('', list.element), card(t('gateways'), gateways.element));
 }
 
 /** @param {import('./ui/paged-list.js').PageRequest} request */
