@@ -15,19 +15,32 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.admin.dns.ZoneRecordFormat;
 import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.cert.CertificateJidField;
+import org.trestle.auth.ldap.LdapClient;
+import org.trestle.auth.ldap.LdapFailure;
+import org.trestle.auth.ldap.LdapOption;
+import org.trestle.auth.ldap.LdapSettings;
+import org.trestle.bridge.BridgeConfig;
 import org.trestle.operations.certificates.acme.AcmeConfig;
+import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig;
 import org.trestle.operations.xmpp.XmppConfig;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.pki.CertificateSubject;
+import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.relay.TurnConfig;
+import org.trestle.store.blob.S3Location;
+import org.trestle.store.postgres.PostgresLocation;
 
 final class NodeOptionsTest {
     @TempDir
@@ -334,6 +347,44 @@ final class NodeOptionsTest {
         if (!message.contains(expected)) {
             assertEquals(expected, message);
         }
+    }
+
+    @Test
+    void internationalizedHostNamesAreConvertedWhereverTheyAreEntered() throws Exception {
+        String ascii = "xn--bcher-kva.test";
+        NodeOptions config = load("""
+            trestle {
+              node { address = "bücher.test", public-name = "Bücher.test" }
+              turn.name = "bücher.test"
+              acme { directory = "https://bücher.test/dir", contacts = ["ops@bücher.test"], names = ["bücher.test"] }
+              alarms.mail { server = "bücher.test", from = "a@bücher.test", to = ["b@bücher.test"] }
+              alarms.webhook.url = "https://user:word@bücher.test/hook"
+              bridge { domain = "cb1.bücher.test", nodes = ["bücher.test"] }
+            }""");
+        NotificationConfig alarms = NotificationConfig.read(config.source());
+        for (Object part : List.of(
+                config.node().node(),
+                config.turn(),
+                config.acme(),
+                alarms.mail(),
+                alarms.webhook(),
+                BridgeConfig.read(config.source()).nodes(),
+                S3Location.of("https://bücher.test/bucket", null, false, "").url(),
+                PostgresLocation.of("postgresql://bücher.test:5432,bücher.test/db", "user", "")
+                        .url(),
+                CertificateSubject.parse(List.of("CN:bücher.test", "subjectAltName:*.bücher.test")),
+                ZoneRecordFormat.of("_xmpp-client._tcp.bücher.test. IN SRV 0 0 5222 bücher.test."))) {
+            assertTrue(part.toString().contains(ascii) && !part.toString().contains("ücher"), part::toString);
+        }
+        assertTrue(assertThrows(
+                        IllegalArgumentException.class, () -> S3Location.of("https://faß.test/bucket", null, false, ""))
+                .getMessage()
+                .contains("xn--"));
+        LdapSettings ldap = new LdapSettings("example.com", Map.of(LdapOption.URL, "ldaps://faß.test"));
+        assertTrue(assertThrows(LdapFailure.class, () -> new LdapClient(ldap, Instant::now))
+                .getMessage()
+                .contains("xn--"));
+        assertThrows(PkiException.class, () -> CertificateSubject.parse(List.of("CN:faß.test")));
     }
 
     private NodeOptions load(String text) throws ConfigurationException, IOException {

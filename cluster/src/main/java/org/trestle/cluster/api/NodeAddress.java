@@ -3,12 +3,13 @@ package org.trestle.cluster.api;
 /**
  * The address of one of a node's ports. It is an attribute of the node, not its identity.
  *
- * @param host an IPv4 or IPv6 address (without brackets) or a host name
+ * @param host an IPv4 or IPv6 address (without brackets) or a host name, which is kept in its xn-- form
  * @param port 1 to 65535
  */
 public record NodeAddress(String host, int port) {
 
     public NodeAddress {
+        host = IdnConverter.host(host);
         if (host.isEmpty() || host.length() > 255 || host.indexOf('[') >= 0) {
             throw new IllegalArgumentException("not a host: \"" + host + "\"");
         }

@@ -21,6 +21,7 @@ import java.util.List;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.IdnConverter;
 
 /**
  * Connects to the servers of one directory. Each operation has its own connection, so that a user's bind never affects
@@ -81,7 +82,7 @@ public final class LdapClient {
                     "--url must have the form ldaps://HOST[:PORT] or ldap://HOST[:PORT], without a user or a path");
         }
         try {
-            LDAPURL url = new LDAPURL(text);
+            LDAPURL url = new LDAPURL(IdnConverter.requireAscii(IdnConverter.url(text)));
             if (!useTls
                     && (url.getScheme().equals("ldaps")
                             || !url.hostProvided()

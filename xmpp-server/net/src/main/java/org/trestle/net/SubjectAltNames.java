@@ -1,7 +1,6 @@
 package org.trestle.net;
 
 import io.netty.util.NetUtil;
-import java.net.IDN;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateEncodingException;
@@ -18,6 +17,7 @@ import org.bouncycastle.asn1.x509.OtherName;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
 import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.IdnConverter;
 
 /** The subject alternative names of certificates and requests (RFC 5280 4.2.1.6). */
 public final class SubjectAltNames {
@@ -98,10 +98,6 @@ public final class SubjectAltNames {
 
     /** Converts a domain to the ASCII form that certificates and handshakes use. */
     public static String ascii(String domain) {
-        try {
-            return IDN.toASCII(domain, IDN.ALLOW_UNASSIGNED).toLowerCase(Locale.ROOT);
-        } catch (IllegalArgumentException notInDns) {
-            return domain;
-        }
+        return IdnConverter.host(domain).toLowerCase(Locale.ROOT);
     }
 }

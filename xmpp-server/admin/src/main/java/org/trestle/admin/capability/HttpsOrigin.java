@@ -5,8 +5,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.net.SubjectAltNames;
-import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.config.NodeConfig;
 
 /**
@@ -52,7 +52,7 @@ public record HttpsOrigin(
                         Stream.ofNullable(domain),
                         Stream.ofNullable(presented).flatMap(each -> SubjectAltNames.of(each).stream()))
                 .flatMap(hosts -> hosts)
-                .map(HostName::ascii)
+                .map(IdnConverter::host)
                 .filter(host -> !host.startsWith("*") && isCovered(host))
                 .findFirst()
                 .map(host -> of(host, node.webPort()))

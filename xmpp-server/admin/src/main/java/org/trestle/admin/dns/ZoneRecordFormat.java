@@ -3,6 +3,9 @@ package org.trestle.admin.dns;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.runtime.shell.ConsoleException;
 import org.xbill.DNS.Master;
 import org.xbill.DNS.Name;
@@ -11,6 +14,9 @@ import org.xbill.DNS.Record;
 /** Parses and formats one record in zone file syntax, such as {@code xmpp1.example.com. 300 IN A 10.0.0.1}. */
 public final class ZoneRecordFormat {
     private static final long DEFAULT_TTL_SECONDS = 300;
+
+    /** A quoted string is one match, and is never a host name. */
+    private static final Pattern WORD_OR_STRING = Pattern.compile("\"[^\"]*\"|[^\\s\"]+");
 
     private ZoneRecordFormat() {}
 
@@ -21,7 +27,10 @@ public final class ZoneRecordFormat {
             throw new ConsoleException("this is not one record" + example);
         }
         try {
-            Record record = read(text);
+            Record record = read(WORD_OR_STRING
+                    .matcher(text)
+                    .replaceAll(word -> Matcher.quoteReplacement(
+                            word.group().startsWith("\"") ? word.group() : IdnConverter.host(word.group()))));
             if (record != null) {
                 return record;
             }

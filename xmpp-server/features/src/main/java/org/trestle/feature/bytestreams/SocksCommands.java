@@ -4,7 +4,7 @@ import io.netty.util.NetUtil;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import org.trestle.runtime.config.HostName;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -85,7 +85,7 @@ public final class SocksCommands implements Subsystem {
     }
 
     private Confirmation address(ConsoleRequest request) throws ConsoleException {
-        String host = HostName.ascii(request.argument(0).strip())
+        String host = IdnConverter.host(request.argument(0).strip())
                 .toLowerCase(Locale.ROOT)
                 .replaceFirst("^\\[(.*)]$", "$1");
         String port = request.argumentOrNull(1);

@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.util.List;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -101,7 +102,7 @@ public final class TurnListenerCommands {
             change.apply(change.now().withName(""));
             return Confirmation.of("advertising a name of the certificate for TLS, if one resolves to this relay");
         }
-        String name = HostName.ascii(word);
+        String name = IdnConverter.host(word);
         String problem = HostName.problem(name);
         if (problem != null) {
             throw new ConsoleException("\"" + word + "\" " + problem + "; nothing was changed");

@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.feature.upload.catalog.UploadNameSanitizer;
 import org.trestle.feature.upload.catalog.UploadPolicy;
@@ -25,7 +26,6 @@ import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.feature.upload.catalog.UploadStore;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.CommandDefinition;
@@ -232,7 +232,7 @@ public final class UploadCommands implements Subsystem {
     private Confirmation url(ConsoleRequest request) throws ConsoleException {
         String url = request.isNone()
                 ? ""
-                : HostName.asciiUrl(request.argument(0).strip())
+                : IdnConverter.url(request.argument(0).strip())
                         .toLowerCase(Locale.ROOT)
                         .replaceFirst("(/upload)?/*$", "");
         Matcher parts = URL.matcher(url);

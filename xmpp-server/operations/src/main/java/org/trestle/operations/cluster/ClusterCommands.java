@@ -11,6 +11,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
@@ -282,7 +283,9 @@ public final class ClusterCommands implements Subsystem {
 
     private static NodeAddress address(String text, String usage) throws ConsoleException {
         try {
-            return NodeAddress.parse(text, CLUSTER_PORT);
+            NodeAddress address = NodeAddress.parse(text, CLUSTER_PORT);
+            IdnConverter.requireAscii(address.host());
+            return address;
         } catch (IllegalArgumentException notAnAddress) {
             throw new ConsoleException(notAnAddress.getMessage() + "; usage: xmpp cluster " + usage, notAnAddress);
         }

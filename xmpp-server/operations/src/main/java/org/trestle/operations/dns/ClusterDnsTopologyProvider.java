@@ -1,6 +1,5 @@
 package org.trestle.operations.dns;
 
-import java.net.IDN;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -16,6 +15,7 @@ import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.feature.domains.FederatedDomains;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
@@ -71,7 +71,7 @@ public final class ClusterDnsTopologyProvider {
     }
 
     private static String ascii(String domain) {
-        return IDN.toASCII(domain, IDN.ALLOW_UNASSIGNED);
+        return IdnConverter.host(domain);
     }
 
     private @Nullable Relay relay(Peer peer) {

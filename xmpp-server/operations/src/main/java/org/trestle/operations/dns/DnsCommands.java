@@ -17,6 +17,7 @@ import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.dns.ResolverAddress;
 import org.trestle.admin.dns.SrvOrder;
 import org.trestle.admin.dns.ZoneRecordFormat;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.operations.dns.DnsCheck.ObservedFinding;
 import org.trestle.operations.dns.DnsCheck.Report;
@@ -288,8 +289,9 @@ public final class DnsCommands implements Subsystem {
 
     private static Name named(String text) throws ConsoleException {
         try {
-            return Name.fromString(text.endsWith(".") ? text : text + ".");
-        } catch (TextParseException failure) {
+            String name = IdnConverter.requireAscii(IdnConverter.host(text));
+            return Name.fromString(name.endsWith(".") ? name : name + ".");
+        } catch (TextParseException | IllegalArgumentException failure) {
             throw new ConsoleException(
                     "\"" + text + "\" is not a valid DNS name, such as xmpp1.example.com: " + failure.getMessage(),
                     failure);

@@ -9,9 +9,9 @@ import java.util.Locale;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.net.RemoteServerTrustManager;
-import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -160,7 +160,7 @@ public final class SyslogCommands implements Subsystem {
     private static String host(String text) throws ConsoleException {
         String host = text.startsWith("[") && text.endsWith("]")
                 ? text.substring(1, text.length() - 1)
-                : HostName.ascii(text);
+                : IdnConverter.host(text);
         if (!host.matches("[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?\\.?|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%\\w+)?")) {
             throw new ConsoleException(
                     "\"" + text + "\" is not a host name or address, such as syslog.example.com; give the port as a "

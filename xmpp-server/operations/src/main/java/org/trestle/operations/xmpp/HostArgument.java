@@ -3,8 +3,8 @@ package org.trestle.operations.xmpp;
 import io.netty.util.NetUtil;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.cluster.api.NodeAddress;
-import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -24,8 +24,8 @@ final class HostArgument {
         }
         NodeAddress address;
         try {
-            NodeAddress typed = NodeAddress.parse(text, port);
-            address = new NodeAddress(HostName.ascii(typed.host()), typed.port());
+            address = NodeAddress.parse(text, port);
+            IdnConverter.requireAscii(address.host());
         } catch (IllegalArgumentException invalid) {
             throw invalidHost(text, invalid.getMessage());
         }

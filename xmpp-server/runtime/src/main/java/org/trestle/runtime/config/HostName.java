@@ -1,9 +1,7 @@
 package org.trestle.runtime.config;
 
 import io.netty.util.NetUtil;
-import java.net.IDN;
 import java.util.Locale;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -13,32 +11,7 @@ public final class HostName {
     private static final Pattern NAME =
             Pattern.compile("(?=.{1,253}$)(" + LABEL + "\\.)*" + LABEL, Pattern.CASE_INSENSITIVE);
 
-    private static final Pattern URL_HOST = Pattern.compile("(?<=://)[^/?#:@]+(?=$|[/?#]|:\\d)");
-
-    /** IDNA2003, which the JDK implements, and IDNA2008 map names with these characters to different hosts. */
-    private static final Pattern AMBIGUOUS = Pattern.compile("[\u00df\u1e9e\u03c2\u200c\u200d]");
-
     private HostName() {}
-
-    /**
-     * Converts an internationalized host name to its xn-- form. Any other text is returned unchanged, for the caller to
-     * validate; so is a name without an unambiguous xn-- form.
-     */
-    public static String ascii(String text) {
-        if (text.chars().allMatch(c -> c < 0x80) || AMBIGUOUS.matcher(text).find()) {
-            return text;
-        }
-        try {
-            return IDN.toASCII(text, IDN.USE_STD3_ASCII_RULES).toLowerCase(Locale.ROOT);
-        } catch (IllegalArgumentException notAName) {
-            return text;
-        }
-    }
-
-    /** Applies {@link #ascii} to the host of a URL. */
-    public static String asciiUrl(String url) {
-        return URL_HOST.matcher(url).replaceFirst(host -> Matcher.quoteReplacement(ascii(host.group())));
-    }
 
     /** Returns the host name that "dns expected" proposes for a node that has only an IP address. */
     public static String published(String node, String domain) {

@@ -2,7 +2,6 @@ package org.trestle.runtime.config;
 
 import io.netty.util.NetUtil;
 import java.io.IOException;
-import java.net.IDN;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -17,6 +16,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.net.ServerTls;
 
@@ -104,7 +104,7 @@ public record NodeConfig(
      */
     public static NodeConfig read(Options options, @Nullable Path data) throws ConfigurationException {
         Listen listen = new Listen(
-                options.text("trestle.listen.address"),
+                IdnConverter.host(options.text("trestle.listen.address")),
                 options.port("trestle.listen.client"),
                 options.port("trestle.listen.component"),
                 options.port("trestle.listen.cluster"),
@@ -157,13 +157,13 @@ public record NodeConfig(
         if (NetUtil.isValidIpV6Address(text)) {
             return text.replaceAll("[\\[\\]]", "");
         }
-        try {
-            return IDN.toASCII(text, IDN.USE_STD3_ASCII_RULES).toLowerCase(Locale.ROOT);
-        } catch (IllegalArgumentException notAHost) {
+        String name = IdnConverter.host(text).toLowerCase(Locale.ROOT);
+        if (!NetUtil.isValidIpV4Address(name) && HostName.problem(name.replaceFirst("\\.$", "")) != null) {
             throw options.invalid(
                     "trestle.node.public-name",
                     "a host name or address without a scheme or port, such as xmpp1.example.com");
         }
+        return name;
     }
 
     private static String hostName() {

@@ -1,6 +1,5 @@
 package org.trestle.runtime.pki;
 
-import java.net.IDN;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -12,6 +11,7 @@ import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.trestle.cluster.api.IdnConverter;
 
 /**
  * The subject of a certificate, specified as {@code CN:… subjectAltName:a,b O:… OU:… L:… ST:… C:… emailAddress:…}.
@@ -32,7 +32,7 @@ public record CertificateSubject(X500Name name, List<String> names) {
      * Converts a DNS name to the ASCII form used in certificates (RFC 5280 section 7.2). IP addresses are unchanged.
      */
     private static String ascii(String name) {
-        return ADDRESS.matcher(name).matches() ? name : IDN.toASCII(name);
+        return IdnConverter.host(name);
     }
 
     /** Creates a subject that has only names. The first one is the common name. */
@@ -60,6 +60,7 @@ public record CertificateSubject(X500Name name, List<String> names) {
         if (common == null || common.isEmpty()) {
             throw new PkiException("CN:… is missing: the domain or the host name that the certificate is for");
         }
+        values.put("CN", ascii(common));
         X500NameBuilder name = new X500NameBuilder(BCStyle.INSTANCE);
         values.forEach((attribute, value) -> {
             if (!attribute.equals("subjectAltName") && !value.isEmpty()) {
@@ -71,6 +72,13 @@ public record CertificateSubject(X500Name name, List<String> names) {
             String trimmed = other.strip().toLowerCase(Locale.ROOT);
             if (!trimmed.isEmpty() && !names.contains(trimmed)) {
                 names.add(trimmed);
+            }
+        }
+        for (String each : names) {
+            try {
+                IdnConverter.requireAscii(ascii(each));
+            } catch (IllegalArgumentException notAscii) {
+                throw new PkiException("\"" + each + "\" cannot be in a certificate: " + notAscii.getMessage());
             }
         }
         return new CertificateSubject(name.build(), names);

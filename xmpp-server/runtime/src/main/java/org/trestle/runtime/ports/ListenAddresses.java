@@ -6,6 +6,7 @@ import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.runtime.settings.NetworkInterfaces;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -45,7 +46,7 @@ public record ListenAddresses(List<String> names, List<InetAddress> addresses) {
                 }
                 return addresses;
             }
-            InetAddress address = InetAddress.getByName(name);
+            InetAddress address = InetAddress.getByName(IdnConverter.host(name));
             if (!address.isAnyLocalAddress()
                     && !address.isLoopbackAddress()
                     && NetworkInterface.getByInetAddress(address) == null) {

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.config.Options;
@@ -86,7 +87,7 @@ public final class TurnOptions {
 
     private static @Nullable String name(Options options) throws ConfigurationException {
         String typed = options.textOrNull(TURN + "name");
-        String name = typed == null ? null : HostName.ascii(typed);
+        String name = typed == null ? null : IdnConverter.host(typed);
         String problem = name == null ? null : HostName.problem(name);
         if (problem != null) {
             throw options.invalid(

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.IdnConverter;
 
 /**
  * A place in an S3 bucket, with the credentials for it.
@@ -53,7 +54,7 @@ public record S3Location(
      * @param virtualHost whether the host name begins with the bucket; this is detected for known providers
      */
     public static S3Location of(String url, @Nullable String region, boolean virtualHost, String trust) {
-        URI uri = parse(url.strip());
+        URI uri = parse(IdnConverter.requireAscii(IdnConverter.url(url.strip())));
         String host = uri.getHost().toLowerCase(Locale.ROOT);
         List<String> path = new ArrayList<>(Stream.of(uri.getRawPath().split("/", -1))
                 .filter(part -> !part.isEmpty())

@@ -8,6 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.IdnConverter;
 
 /**
  * A database and the credentials for it.
@@ -37,7 +38,7 @@ public record PostgresLocation(String url, String user, String password) {
             throw new IllegalArgumentException(
                     "the URL must not contain credentials; give the user as the next argument, and the password at the prompt");
         }
-        Matcher url = URL.matcher(text.strip());
+        Matcher url = URL.matcher(IdnConverter.requireAscii(IdnConverter.url(text.strip())));
         if (!url.matches()) {
             throw new IllegalArgumentException(
                     "the URL must name a server and a database, such as postgresql://db.example.com/trestle");

@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.space.GuestPolicy;
 import org.trestle.feature.calls.space.GuestPolicyStore;
@@ -16,7 +17,6 @@ import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
 import org.trestle.feature.groups.Group;
 import org.trestle.feature.groups.GroupStore;
-import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -287,7 +287,7 @@ public final class MeetingSpaceCommands implements Subsystem {
         Map<String, String> changes = new HashMap<>();
         String url = request.option("--url");
         if (url != null) {
-            changes.put(GuestPolicy.URL, HostName.asciiUrl(orEmpty(url)));
+            changes.put(GuestPolicy.URL, IdnConverter.url(orEmpty(url)));
         }
         if (request.has("--call-ids")) {
             changes.put(GuestPolicy.ID_ENTRY_MODE, isOn(request, "--call-ids") ? "secure" : "disabled");

@@ -14,6 +14,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
@@ -160,7 +161,7 @@ public final class EdgeCommands {
         try {
             NodeAddress given = NodeAddress.parse(text, EnrollmentRules.DEFAULT_TUNNEL_PORT);
             InetAddress literal = NetUtil.createInetAddressFromIpAddressString(given.host());
-            String name = HostName.ascii(given.host());
+            String name = IdnConverter.requireAscii(given.host());
             if (literal == null && HostName.problem(name) != null) {
                 throw new IllegalArgumentException("it is neither an IP address nor a host name");
             }

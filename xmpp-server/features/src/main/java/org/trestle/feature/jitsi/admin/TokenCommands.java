@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.csv.TextDecoder;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.feature.domains.DomainArguments;
 import org.trestle.feature.jitsi.JitsiInstallations;
@@ -16,7 +17,6 @@ import org.trestle.feature.jitsi.token.KeyFormatException;
 import org.trestle.feature.jitsi.token.SigningKeys;
 import org.trestle.feature.jitsi.token.TokenSettings;
 import org.trestle.feature.jitsi.token.TokenSettings.KeyType;
-import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -156,7 +156,7 @@ final class TokenCommands {
      * transit could log in.
      */
     private static String address(String typed) throws ConsoleException {
-        String text = HostName.asciiUrl(typed);
+        String text = IdnConverter.url(typed);
         URI address = parsed(text);
         boolean safe = address != null
                 && address.getHost() != null

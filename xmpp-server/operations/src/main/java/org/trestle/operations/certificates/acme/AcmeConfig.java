@@ -3,6 +3,7 @@ package org.trestle.operations.certificates.acme;
 import java.net.URI;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.HostName;
@@ -67,7 +68,7 @@ public record AcmeConfig(
 
     private static URI directory(Options options) throws ConfigurationException {
         try {
-            URI directory = URI.create(options.text(ACME + "directory"));
+            URI directory = URI.create(IdnConverter.url(options.text(ACME + "directory")));
             if (directory.getHost() != null && List.of("https", "http").contains(directory.getScheme())) {
                 return directory;
             }
@@ -82,11 +83,11 @@ public record AcmeConfig(
         if (!MAIL.matcher(text).matches()) {
             throw new IllegalArgumentException("invalid email address");
         }
-        return "mailto:" + text;
+        return "mailto:" + IdnConverter.mailAddress(text);
     }
 
     private static String name(String typed) {
-        String text = HostName.ascii(typed);
+        String text = IdnConverter.host(typed);
         if (HostName.problem(text) != null) {
             throw new IllegalArgumentException("invalid host name");
         }

@@ -1,6 +1,5 @@
 package org.trestle.operations.diagnostics.probe;
 
-import java.net.IDN;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,6 +17,7 @@ import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.operations.dns.SrvTargets;
 import org.trestle.operations.dns.SrvTargets.Target;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
@@ -95,7 +95,7 @@ public final class BridgeProbe {
             return CompletableFuture.completedFuture(
                     List.of(ProbeStep.failed("secret", "this node does not know " + missing)));
         }
-        String ascii = IDN.toASCII(domain, IDN.ALLOW_UNASSIGNED);
+        String ascii = IdnConverter.host(domain);
         String jid = bridge.name() + "." + domain;
         return SrvTargets.of(parts.resolver(), SERVICE + ascii)
                 .thenCompose(places -> probeAddresses(jid, ascii, places))
@@ -116,7 +116,7 @@ public final class BridgeProbe {
         if (domain == null || known.isEmpty()) {
             return CompletableFuture.completedFuture(List.of());
         }
-        String ascii = IDN.toASCII(domain, IDN.ALLOW_UNASSIGNED);
+        String ascii = IdnConverter.host(domain);
         return SrvTargets.of(parts.resolver(), SERVICE + ascii)
                 .thenCompose(places -> probeAddresses(known.get(0).name() + "." + domain, ascii, places))
                 .thenApply(steps -> steps.stream()

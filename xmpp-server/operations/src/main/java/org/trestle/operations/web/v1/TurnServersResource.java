@@ -7,6 +7,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.feature.turn.external.ExternalTurnServer;
 import org.trestle.feature.turn.external.ExternalTurnServer.Field;
 import org.trestle.feature.turn.external.ExternalTurnServerStatus;
@@ -102,11 +103,13 @@ final class TurnServersResource {
                 throw ApiV1Exception.parameter(
                         given.getKey(), "unrecognizedParameter", "a TURN server has no such field");
             }
-            if (!given.getValue().isEmpty() && !field.allows(given.getValue())) {
+            boolean isHost = field == Field.SERVER_ADDRESS || field == Field.CLIENT_ADDRESS;
+            String value = isHost ? IdnConverter.host(given.getValue()) : given.getValue();
+            if (!value.isEmpty() && !field.allows(value)) {
                 throw ApiV1Exception.parameter(
                         field.apiName(), "valueInvalid", "the value is not valid for this field");
             }
-            fields.put(field, given.getValue());
+            fields.put(field, value);
         }
         return fields;
     }

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
 
@@ -142,7 +143,14 @@ public record NotificationConfig(
         if (server == null) {
             return null;
         }
-        if (from == null || !isAddress(from)) {
+        String host = IdnConverter.host(server);
+        try {
+            IdnConverter.requireAscii(host);
+        } catch (IllegalArgumentException ambiguous) {
+            throw options.invalid("trestle.alarms.mail.server", "a host name in its xn-- form");
+        }
+        String sender = from == null ? "" : IdnConverter.mailAddress(from);
+        if (!isAddress(sender)) {
             throw options.invalid("trestle.alarms.mail.from", "an email address, such as trestle@example.com");
         }
         if (to.isEmpty()) {
@@ -151,11 +159,21 @@ public record NotificationConfig(
         if ((user == null) != (password == null)) {
             throw options.invalid("trestle.alarms.mail.user", "set together with trestle.alarms.mail.password-file");
         }
+        String node = options.textOrNull("trestle.node.address");
         return new Mail(
-                server, port, security, bundle, user, password, from, to, options.textOrNull("trestle.node.address"));
+                host,
+                port,
+                security,
+                bundle,
+                user,
+                password,
+                sender,
+                to,
+                node == null ? null : IdnConverter.host(node));
     }
 
-    private static String address(String text) {
+    private static String address(String typed) {
+        String text = IdnConverter.mailAddress(typed);
         if (!isAddress(text)) {
             throw new IllegalArgumentException("invalid email address");
         }
@@ -179,14 +197,14 @@ public record NotificationConfig(
             return null;
         }
         try {
-            URI parsed = URI.create(url);
+            URI parsed = URI.create(IdnConverter.url(url));
             WebhookUrl.of(parsed); // The result is unused; the call throws if the URL is invalid.
             return new Webhook(parsed, bundle, secret);
         } catch (IllegalArgumentException failure) {
             throw options.invalid(
                     "trestle.alarms.webhook.url",
                     "a URL, such as https://chat.example.com/hooks/1 or https://user:password@chat.example.com/hook, "
-                            + "with special characters percent-encoded");
+                            + "with special characters percent-encoded, and a host name with \u00df in its xn-- form");
         }
     }
 }
