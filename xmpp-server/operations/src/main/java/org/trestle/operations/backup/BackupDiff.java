@@ -171,7 +171,9 @@ final class BackupDiff {
         if (running && saved.table().equals(BackupTables.ACCOUNTS)) {
             restoredAccounts.add(owner);
         }
-        if (!isPreserved(saved.table()) || (!owner.isEmpty() && now.get(BackupTables.ACCOUNTS, owner) == null)) {
+        // An owner without a localpart is a gateway. Its deleted uploads stay deleted, like those of an existing
+        // account.
+        if (!isPreserved(saved.table()) || (owner.contains("@") && now.get(BackupTables.ACCOUNTS, owner) == null)) {
             put(saved);
         }
         if (running

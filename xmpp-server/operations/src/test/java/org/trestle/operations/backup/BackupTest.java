@@ -110,6 +110,18 @@ final class BackupTest {
     }
 
     @Test
+    void aGatewaysDeletedUploadIsNotRestoredWithoutItsContent() throws Exception {
+        put(BackupTables.UPLOADS, "sms.x/1", "a file");
+        byte[] file = backup();
+        delete(BackupTables.UPLOADS, "sms.x/1");
+
+        rollBack(file, true, Set.of());
+        assertNull(get(BackupTables.UPLOADS, "sms.x/1"));
+        rollBack(file, false, Set.of());
+        assertEquals("a file", get(BackupTables.UPLOADS, "sms.x/1"), "a restore as a new cluster has everything");
+    }
+
+    @Test
     void rollbackPreservesLiveState() throws Exception {
         for (String user : List.of("alice@x", "bob@x")) {
             put("users", user, "old");
