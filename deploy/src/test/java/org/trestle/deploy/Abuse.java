@@ -1,5 +1,7 @@
 package org.trestle.deploy;
 
+import java.util.HexFormat;
+import java.util.Base64;
 import static org.trestle.deploy.HostileVisitor.Identity.ACCOUNT;
 import static org.trestle.deploy.HostileVisitor.Identity.ANONYMOUS;
 import static org.trestle.deploy.HostileVisitor.Identity.GUEST;
@@ -26,6 +28,11 @@ enum Abuse {
     ACCOUNT_DATA(FeatureAbuses::growAccountData, ACCOUNT),
     SILENT_SERVERS(FeatureAbuses::writeToSilentServers, ACCOUNT),
     CALL_FLOOD(FeatureAbuses::floodCalls, ACCOUNT),
+    PUBSUB_NOTIFICATIONS(FeatureAbuses::multiplyNotifications, ACCOUNT),
+    EVERY_REQUEST(FeatureAbuses::repeatEveryRequest, ANONYMOUS, GUEST, ACCOUNT),
+    REMOTE_FLOOD(RemoteAbuses::floodAccounts, Identity.REMOTE),
+    REMOTE_OCCUPANTS(RemoteAbuses::fillRoom, Identity.REMOTE),
+    FAILED_LOGINS(Abuse::failToAuthenticate, UNAUTHENTICATED),
     STALLED_TRANSFERS(FeatureAbuses::stallTransfers, UNAUTHENTICATED),
     PIPELINED_REQUESTS(Abuse::pipelineRequests, UNAUTHENTICATED),
     WEBSOCKET_PINGS(Abuse::floodWithPings, UNAUTHENTICATED),
@@ -137,6 +144,32 @@ enum Abuse {
 
     private static void holdIncompleteStanzas(HostileVisitor visitor) {
         visitor.repeat(1_200, index -> visitor.loginAsSender().write("<message><body>" + TEXT.repeat(4)));
+    }
+
+    /** Guesses passwords, tries to register, starts BOSH sessions, and asks the TURN relay for allocations. */
+    private static void failToAuthenticate(HostileVisitor visitor) {
+        String session = "<body xmlns='http://jabber.org/protocol/httpbind' rid='1' to='" + TestCluster.DOMAIN
+                + "' wait='10' hold='1' ver='1.6' xmlns:xmpp='urn:xmpp:xbosh' xmpp:version='1.0'/>";
+        // An Allocate request without attributes (RFC 8656 section 7.1), which the relay answers with a challenge.
+        byte[] allocations = HexFormat.of().parseHex(("000300002112a442" + "01".repeat(12)).repeat(100));
+        visitor.repeat(300, index -> {
+            try (RawClient guess = visitor.connectToClientPort();
+                    RawClient registration = visitor.connectToClientPort();
+                    RawClient relay = visitor.connectToRelay();
+                    RawClient web = visitor.connectToWebPort()) {
+                relay.write(allocations);
+                web.write("POST /http-bind HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + session.length()
+                        + "\r\n\r\n" + session);
+                registration.openStream(TestCluster.DOMAIN);
+                registration.write("<iq type='set' id='r'><query xmlns='jabber:iq:register'><username>u" + index
+                        + "</username><password>secret</password></query></iq>");
+                guess.openStream(TestCluster.DOMAIN);
+                guess.write("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>"
+                        + Base64.getEncoder().encodeToString(("\0erin\0guess" + index).getBytes(StandardCharsets.UTF_8))
+                        + "</auth>");
+                guess.await("<failure");
+            }
+        });
     }
 
     private static void pipelineRequests(HostileVisitor visitor) {

@@ -1,5 +1,9 @@
 package org.trestle.deploy;
 
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -16,13 +20,18 @@ final class BystanderFeatures {
 
     private static final String CALLS = "urn:trestle:calls:0";
     private static final String KEYS = "urn:xmpp:omemo:2:devices";
+    private static final String PARTNER = "partner.test";
     private static final int FILE_BYTES = 1 << 20;
 
     private final TestCluster cluster;
     private final String downloadPath;
+    private final BlockingQueue<String> partnerInput = new LinkedBlockingQueue<>();
+    private final int serverPort;
 
-    /** Publishes keys and large items, uploads a file, and adds the account's space. */
-    BystanderFeatures(TestCluster cluster) throws IOException {
+    /** Publishes keys and large items, uploads a file, adds the account's space, and starts a well-behaved server. */
+    BystanderFeatures(TestCluster cluster, int serverPort, TestResources closing) throws Exception {
+        this.serverPort = serverPort;
+        closing.add(new MockRemoteServer(cluster.node(1), PARTNER, partnerInput::add));
         this.cluster = cluster;
         cluster.addUser("erin", "erin");
         cluster.node(1).command("space", "add", "Bystanders", "--call-id", CALL_ID);
@@ -49,8 +58,11 @@ final class BystanderFeatures {
         return downloadPath;
     }
 
-    /** Logs in, looks up keys, queries the archive, downloads the file and joins a call, and records how long each took. */
-    void use(int turn, Delays delays) throws IOException {
+    /**
+     * Logs in, looks up keys, queries the archive, downloads the file, joins a call and exchanges messages with another
+     * server, and records how long each took.
+     */
+    void use(int turn, Delays delays) throws IOException, InterruptedException {
         NodeProcess node = cluster.nodes().get(turn % cluster.nodes().size());
         long start = System.nanoTime();
         try (RawClient erin = login(node)) {
@@ -67,8 +79,22 @@ final class BystanderFeatures {
             String seat = joinCall(erin, CALL_ID);
             erin.write("<presence type='unavailable' to='" + seat + "'/>");
             erin.await("type=.unavailable");
-            delays.add("call", start);
+            start = delays.add("call", start);
+            chatWithPartner(node, erin);
+            delays.add("federation", start);
         }
+    }
+
+    private void chatWithPartner(NodeProcess node, RawClient erin) throws IOException, InterruptedException {
+        try (RawClient partner = RawClient.server(node, serverPort, "127.0.0.1")) {
+            MockRemoteServer.authenticate(partner, PARTNER, TestCluster.DOMAIN);
+            partner.write("<message from='pat@" + PARTNER + "/r' to='" + erin.jid() + "'><body>hello</body></message>");
+            erin.await("<body>hello<");
+        }
+        erin.write("<message id='reply' to='pat@" + PARTNER + "/r'><body>hello</body></message>");
+        String received = partnerInput.poll(1, TimeUnit.MINUTES);
+        assertNotNull(received, "the other server receives the reply");
+        assertEquals("reply", RawClient.attribute(received, "id"));
     }
 
     /** Joins the call of a space, and returns the participant's address in it. */

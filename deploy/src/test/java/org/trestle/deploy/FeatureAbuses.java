@@ -1,5 +1,12 @@
 package org.trestle.deploy;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.util.List;
 import static org.trestle.deploy.BystanderFeatures.iq;
 import static org.trestle.deploy.BystanderFeatures.pubsub;
 
@@ -15,6 +22,8 @@ final class FeatureAbuses {
     static final String CALL_ID = "666000666";
 
     private static final String TEXT = "x".repeat(200_000);
+    private static final Pattern HANDLER = Pattern.compile("\\| IQ (get|set) `(\\S+)` in `(\\S+)` \\((\\w+)");
+    private static final Pattern SERVICE = Pattern.compile("\\| Service `(\\S+)`");
 
     private FeatureAbuses() {}
 
@@ -90,6 +99,51 @@ final class FeatureAbuses {
                                 "<request xmlns='urn:xmpp:http:upload:0' filename='a' size='1000000'/>"));
             });
         });
+    }
+
+    /** Subscribes many sessions to a node of the PubSub service, and publishes large items to it. */
+    static void multiplyNotifications(HostileVisitor visitor) {
+        String service = "pubsub." + TestCluster.DOMAIN;
+        String node = " node='" + visitor.uniqueName() + "'";
+        visitor.repeat(1, once -> {
+            RawClient owner = visitor.login();
+            owner.write(iq("set", service, pubsub("<create" + node + "/>")));
+            owner.await("id=.q");
+            owner.discardInput();
+            visitor.repeat(30, session -> {
+                RawClient subscriber = visitor.login();
+                subscriber.write("<presence/>"
+                        + iq("set", service, pubsub("<subscribe" + node + " jid='" + subscriber.jid() + "'/>")));
+            });
+            String item = "<item><value xmlns='urn:example'>" + TEXT + "</value></item>";
+            visitor.repeat(
+                    50, index -> owner.write(iq("set", service, pubsub("<publish" + node + ">" + item + "</publish>"))));
+        });
+    }
+
+    /**
+     * Repeats each request that the limits page lists. That page is generated from the handlers' declarations, so this
+     * abuse includes future features.
+     */
+    static void repeatEveryRequest(HostileVisitor visitor) {
+        StringBuilder requests = new StringBuilder("<inactive xmlns='urn:xmpp:csi:0'/><presence/>");
+        String page = assertDoesNotThrow(() -> Files.readString(Path.of("../docs/reference/limits.md")));
+        List<MatchResult> handlers = HANDLER.matcher(page).results().toList();
+        assertTrue(handlers.size() > 40, "the limits page lists the handlers");
+        for (MatchResult handler : handlers) {
+            String to = handler.group(4).equals("server")
+                    ? TestCluster.DOMAIN
+                    : handler.group(4).equals("account") ? null : BystanderFeatures.PUBLISHER;
+            requests.append(iq(handler.group(1), to, "<" + handler.group(2) + " xmlns='" + handler.group(3) + "'/>"));
+        }
+        SERVICE.matcher(page)
+                .results()
+                .forEach(service -> requests.append(iq(
+                        "get",
+                        service.group(1) + "." + TestCluster.DOMAIN,
+                        "<query xmlns='http://jabber.org/protocol/disco#items'/>")));
+        String burst = requests.append("<active xmlns='urn:xmpp:csi:0'/>").toString().repeat(20);
+        visitor.repeat(10, session -> visitor.loginAsSender().write(burst));
     }
 
     /** Each subdomain takes a link and a queue. */

@@ -32,21 +32,23 @@ import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.deploy.HostileVisitor.Identity;
 
 /**
- * Hostile clients abuse three nodes with 256 MiB heaps while bystanders use every feature and an operator changes settings.
+ * Hostile clients and a hostile server abuse three nodes with 256 MiB heaps while bystanders use every feature and an operator changes settings.
  *
  * <p>The short form runs each {@link Abuse} once. With {@code -Dtrestle.rounds=N}, each abuse runs N times with each
  * identity that it applies to, and the nodes use the default lease and election timeout. {@code -Dtrestle.seed} selects
  * the order, the identities, the target nodes and the source addresses.
  *
  * <p>Delays are only printed, because other tests share the processors. On an idle machine, {@code -Dtrestle.slowdown=3}
- * runs one visitor at a time, and requires each operation's median delay to stay within three times its usual value.
+ * runs one visitor at a time, and requires each operation's median delay during each abuse to stay within three times its
+ * usual value. {@code -Dtrestle.abuses=A,B} then selects the abuses.
  */
 final class HostileClientsIT {
     private static final long SEED = Long.getLong("trestle.seed", 1);
     private static final int ROUNDS = Integer.getInteger("trestle.rounds", 0);
     private static final int MAX_SLOWDOWN = Integer.getInteger("trestle.slowdown", 0);
+    private static final String ABUSES = System.getProperty("trestle.abuses", "");
     private static final int CONCURRENT_VISITORS = MAX_SLOWDOWN == 0 ? 4 : 1;
-    private static final Duration VISIT = Duration.ofSeconds(ROUNDS == 0 ? 12 : 25);
+    private static final Duration VISIT = Duration.ofSeconds(ROUNDS == 0 ? 10 : 25);
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
     private static final String LINK_CALL_ID = "770000031";
     private static final int LINK_GUESTS = 40;
@@ -62,6 +64,10 @@ final class HostileClientsIT {
     private final ExecutorService threads = Executors.newFixedThreadPool(CONCURRENT_VISITORS);
     private final List<HostileVisitor.LinkGuest> linkGuests = new ArrayList<>();
     private TestCluster cluster;
+    private int serverPort;
+
+    /** The abuse that is running, if they run one at a time. */
+    private volatile String currentAbuse = "all abuses";
 
     private record Visit(Abuse abuse, Identity identity, long seed) {}
 
@@ -74,6 +80,15 @@ final class HostileClientsIT {
     @Test
     void bystandersAreServedAndResourcesReturnToTheirBaseline() throws Exception {
         formCluster();
+        try {
+            abuseAndRecover();
+        } catch (Exception | AssertionError failure) {
+            cluster.nodes().forEach(node -> System.out.println(node + " logged:\n" + node.tail()));
+            throw failure;
+        }
+    }
+
+    private void abuseAndRecover() throws Exception {
         Bystanders bystanders = closing.add(new Bystanders(cluster));
         BystanderFeatures features = addFeatures();
         Delays usual = new Delays();
@@ -91,13 +106,20 @@ final class HostileClientsIT {
                 cluster.nodes().stream().map(node -> node.logged("").size()).toList();
         addHostileUsers();
         addLinkGuests();
+        // Visitors ignore refusals, so they would not notice that the hostile server is never admitted.
+        try (RawClient stream = RawClient.server(cluster.node(2), serverPort, "127.0.0.1")) {
+            MockRemoteServer.authenticate(stream, "s0." + RemoteAbuses.DOMAIN, TestCluster.DOMAIN);
+        }
 
         List<Future<?>> visits = new ArrayList<>();
-        plan().forEach(visit -> visits.add(threads.submit(() -> run(visit, features.downloadPath()))));
+        HostileVisitor.Site site =
+                new HostileVisitor.Site(cluster.nodes(), serverPort, features.downloadPath(), linkGuests);
+        plan().forEach(visit -> visits.add(threads.submit(() -> run(visit, site))));
         Set<String> alarms = new TreeSet<>();
-        Delays loaded = new Delays();
+        Map<String, Delays> delaysByAbuse = new TreeMap<>();
         int turn = 1;
         for (; !visits.stream().allMatch(Future::isDone); turn++) {
+            Delays loaded = delaysByAbuse.computeIfAbsent(currentAbuse, abuse -> new Delays());
             long start = System.nanoTime();
             bystanders.chat(turn);
             loaded.add("message", start);
@@ -117,20 +139,16 @@ final class HostileClientsIT {
         }
         System.out.println("measured: seed " + SEED + ", " + (turn - 1) + " bystander turns, the slowest took "
                 + bystanders.slowestChat().toMillis() + " ms; alarms for the budgets " + alarms);
-        System.out.println("measured: median delays in microseconds are usually " + usual.medians() + ", and were "
-                + loaded.medians());
-        if (MAX_SLOWDOWN > 0) {
-            usual.medians()
-                    .forEach((operation, micros) -> assertTrue(
-                            loaded.medians().get(operation) <= MAX_SLOWDOWN * micros,
-                            operation + " was slowed down too much"));
+        List<String> slowdowns = slowdowns(usual, delaysByAbuse);
+        if (ABUSES.isEmpty()) {
+            assertTrue(alarms.size() > 1, "the visitors reached several limits, and alarms said so: " + alarms);
         }
-        assertTrue(alarms.size() > 1, "the visitors reached several limits, and alarms said so: " + alarms);
 
         bystanders.readOfflineMessages();
         // An account keeps its data until it is deleted. Guests expire, which deleting them anticipates.
         HostileVisitor.ACCOUNTS.forEach(this::deleteUser);
         HostileVisitor.GUESTS.forEach(this::deleteUser);
+        cluster.node(1).tryCommand("xmpp", "room", "destroy", RemoteAbuses.ROOM, "--force");
         cluster.node(1).command("space", "set", LINK_CALL_ID, "--new-link");
         awaitBaseline(budgetsBefore, heapsBefore);
         for (int i = 0; i < cluster.nodes().size(); i++) {
@@ -149,14 +167,34 @@ final class HostileClientsIT {
                     added.size() < MAX_LOG_LINES_PER_ROUND * Math.max(1, ROUNDS),
                     node + " logged " + added.size() + " lines");
         }
+        assertEquals(List.of(), slowdowns, "no abuse slows the bystanders down too much");
+    }
+
+    /** Prints the median delays, and returns those that exceed the bound, if there is one. */
+    private static List<String> slowdowns(Delays usual, Map<String, Delays> delaysByAbuse) {
+        Map<String, Long> baseline = usual.medians();
+        System.out.println("measured: median delays in microseconds are usually " + baseline);
+        List<String> slowdowns = new ArrayList<>();
+        delaysByAbuse.forEach((abuse, delays) -> {
+            System.out.println("measured: during " + abuse + " they were " + delays.medians());
+            delays.medians().forEach((operation, micros) -> {
+                if (MAX_SLOWDOWN > 0 && micros > MAX_SLOWDOWN * baseline.get(operation)) {
+                    slowdowns.add("%s during %s: %.1f times"
+                            .formatted(operation, abuse, (double) micros / baseline.get(operation)));
+                }
+            });
+        });
+        return slowdowns;
     }
 
     private void formCluster() throws IOException {
         cluster = closing.add(TestCluster.onLoopback());
+        serverPort = Ports.free(
+                1, cluster.nodes().stream().map(NodeProcess::address).toList());
         for (NodeProcess node : cluster.nodes()) {
             node.java("-Xmx256m");
             // Without TLS, the visitors spend the processors on filling the nodes instead of on encryption.
-            node.configure("trestle.clients.plain-on-loopback = true\ntrestle.listen.server = null\n"
+            node.configure("trestle.clients.plain-on-loopback = true\ntrestle.listen.server = " + serverPort + "\n"
                     + (ROUNDS == 0 ? "" : "trestle.cluster { election = 300 ms, lease = 2 s, submit = 5 s }"));
         }
         cluster.form();
@@ -174,8 +212,8 @@ final class HostileClientsIT {
                         "-");
     }
 
-    /** Adds a call bridge, a space for the visitors, and a route to a server that accepts connections but never answers. */
-    private BystanderFeatures addFeatures() throws IOException {
+    /** Adds a call bridge, spaces for the visitors, a hostile server, and a server that accepts connections but never answers. */
+    private BystanderFeatures addFeatures() throws Exception {
         NodeProcess first = cluster.node(1);
         BridgeProcess bridge = closing.add(new BridgeProcess(first, "calls", "trestle.bridge.media = mesh", List.of()));
         bridge.start();
@@ -189,9 +227,10 @@ final class HostileClientsIT {
                 FeatureAbuses.SILENT_DOMAIN,
                 "--route",
                 "127.0.0.1:" + silent.getLocalPort());
+        closing.add(new MockRemoteServer(first, RemoteAbuses.DOMAIN, ignored -> {}));
         first.command("xmpp", "federation", "limit", "queue-seconds", "10");
         first.command("xmpp", "federation", "mode", "allow-list");
-        BystanderFeatures features = new BystanderFeatures(cluster);
+        BystanderFeatures features = new BystanderFeatures(cluster, serverPort, closing);
         bridge.awaitReady();
         return features;
     }
@@ -199,6 +238,7 @@ final class HostileClientsIT {
     /** These guests belong to no space. They are accounts with an expiry time, which XEP-0133 creates. */
     private void addHostileUsers() throws IOException {
         HostileVisitor.ACCOUNTS.forEach(name -> cluster.addUser(name, HostileVisitor.PASSWORD));
+        cluster.addUser(HostileVisitor.ACCOMPLICE, HostileVisitor.PASSWORD);
         try (RawClient admin = RawClient.tls(cluster.node(1), "127.0.0.1")) {
             admin.login(TestCluster.DOMAIN, "admin", "admin");
             String command = "<iq type='set' id='add' to='" + TestCluster.DOMAIN + "'><command "
@@ -254,7 +294,10 @@ final class HostileClientsIT {
         Random random = new Random(SEED);
         List<Visit> visits = new ArrayList<>();
         int rotation = random.nextInt(Identity.values().length);
-        for (Abuse abuse : Abuse.values()) {
+        List<Abuse> abuses = ABUSES.isEmpty()
+                ? List.of(Abuse.values())
+                : Stream.of(ABUSES.split(",")).map(Abuse::valueOf).toList();
+        for (Abuse abuse : abuses) {
             List<Identity> identities = abuse.identities();
             for (int i = 0; i < Math.max(1, ROUNDS * identities.size()); i++) {
                 visits.add(new Visit(abuse, identities.get(rotation++ % identities.size()), random.nextLong()));
@@ -265,9 +308,11 @@ final class HostileClientsIT {
     }
 
     /** The visitor holds its connections for the whole duration of the visit, even if it finishes early. */
-    private void run(Visit visit, String downloadPath) {
-        HostileVisitor visitor =
-                new HostileVisitor(visit.identity(), cluster.nodes(), downloadPath, linkGuests, visit.seed());
+    private void run(Visit visit, HostileVisitor.Site site) {
+        if (CONCURRENT_VISITORS == 1) {
+            currentAbuse = visit.abuse().name();
+        }
+        HostileVisitor visitor = new HostileVisitor(visit.identity(), site, visit.seed());
         CompletableFuture<Void> end = CompletableFuture.runAsync(
                 visitor::close,
                 CompletableFuture.delayedExecutor(VISIT.toMillis(), TimeUnit.MILLISECONDS, Runnable::run));

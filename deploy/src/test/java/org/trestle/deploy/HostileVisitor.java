@@ -15,14 +15,27 @@ final class HostileVisitor implements AutoCloseable {
     static final List<String> GUESTS = List.of("guest1", "guest2", "guest3");
     static final List<String> ACCOUNTS = List.of("mallory1", "mallory2", "mallory3");
 
+    /** An account that only helps, so that other visitors do not use up its allowances. */
+    static final String ACCOMPLICE = "accomplice";
+
     enum Identity {
         UNAUTHENTICATED,
         ANONYMOUS,
         GUEST,
         /** A guest whose account was created with a join link. */
         LINK_GUEST,
-        ACCOUNT
+        ACCOUNT,
+        /** Another server with its subdomains. */
+        REMOTE
     }
+
+    /**
+     * What the visitors know about the cluster.
+     *
+     * @param serverPort the nodes' port for other servers
+     * @param downloadPath the path of an uploaded file
+     */
+    record Site(List<NodeProcess> nodes, int serverPort, String downloadPath, List<LinkGuest> linkGuests) {}
 
     record LinkGuest(String name, String password) {}
 
@@ -33,25 +46,20 @@ final class HostileVisitor implements AutoCloseable {
     }
 
     private final Identity identity;
-    private final List<NodeProcess> nodes;
+    private final Site site;
     private final Random random;
     private final NodeProcess target;
     private final String network;
-    private final String downloadPath;
-    private final List<LinkGuest> linkGuests;
     private final Queue<RawClient> connections = new ConcurrentLinkedQueue<>();
     private final AtomicInteger completedSteps = new AtomicInteger();
     private volatile boolean closed;
     private int addresses = 40;
 
-    HostileVisitor(
-            Identity identity, List<NodeProcess> nodes, String downloadPath, List<LinkGuest> linkGuests, long seed) {
-        this.linkGuests = linkGuests;
-        this.downloadPath = downloadPath;
+    HostileVisitor(Identity identity, Site site, long seed) {
         this.identity = identity;
-        this.nodes = nodes;
+        this.site = site;
         this.random = new Random(seed);
-        this.target = pick(nodes);
+        this.target = pick(site.nodes());
         this.network = "127.77." + random.nextInt(250) + ".";
     }
 
@@ -78,7 +86,7 @@ final class HostileVisitor implements AutoCloseable {
 
     /** Returns the path of an uploaded file. */
     String downloadPath() {
-        return downloadPath;
+        return site.downloadPath();
     }
 
     /** Makes all further connections come from one address, so that they belong to one principal. */
@@ -98,6 +106,24 @@ final class HostileVisitor implements AutoCloseable {
         return connect(target, target.sharedPort());
     }
 
+    RawClient connectToRelay() throws IOException {
+        return connect(target, target.turnPort());
+    }
+
+    /** Opens an authenticated stream from another server to any node. */
+    RawClient connectAsServer(String from, String to) throws IOException {
+        RawClient stream = hold(RawClient.server(pick(site.nodes()), site.serverPort(), nextAddress()));
+        MockRemoteServer.authenticate(stream, from, to);
+        return stream;
+    }
+
+    /** Opens a session of a local account, for what this visitor's own identity may not do. */
+    RawClient loginAsAccomplice() throws IOException {
+        RawClient client = connectToClientPort();
+        client.login(TestCluster.DOMAIN, ACCOMPLICE, PASSWORD);
+        return client;
+    }
+
     RawClient login() throws IOException {
         return login(target);
     }
@@ -111,7 +137,7 @@ final class HostileVisitor implements AutoCloseable {
 
     /** Opens a session on any node, which reads all its input so that backpressure does not stop it from sending. */
     RawClient loginAsSender() throws IOException {
-        RawClient sender = login(pick(nodes));
+        RawClient sender = login(pick(site.nodes()));
         sender.discardInput();
         return sender;
     }
@@ -122,18 +148,25 @@ final class HostileVisitor implements AutoCloseable {
             case ANONYMOUS -> client.login(ANONYMOUS_DOMAIN, null, "");
             case GUEST -> client.login(TestCluster.DOMAIN, pick(GUESTS), PASSWORD);
             case LINK_GUEST -> {
-                LinkGuest guest = pick(linkGuests);
+                LinkGuest guest = pick(site.linkGuests());
                 client.login(TestCluster.DOMAIN, guest.name(), guest.password());
             }
             case ACCOUNT -> client.login(TestCluster.DOMAIN, pick(ACCOUNTS), PASSWORD);
-            case UNAUTHENTICATED -> throw new IllegalStateException("this visitor has no credentials");
+            case UNAUTHENTICATED, REMOTE -> throw new IllegalStateException("this visitor has no credentials");
         }
         return client;
     }
 
-    /** Uses many source addresses, so that a limit per address is not sufficient. */
     private RawClient connect(NodeProcess node, int port) throws IOException {
-        RawClient client = RawClient.plain(node, port, network + (1 + random.nextInt(addresses)));
+        return hold(RawClient.plain(node, port, nextAddress()));
+    }
+
+    /** Uses many source addresses, so that a limit per address is not sufficient. */
+    private String nextAddress() {
+        return network + (1 + random.nextInt(addresses));
+    }
+
+    private RawClient hold(RawClient client) {
         connections.add(client);
         if (closed) {
             client.close();

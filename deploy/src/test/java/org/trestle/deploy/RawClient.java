@@ -35,6 +35,17 @@ public final class RawClient implements AutoCloseable {
         }
     }
 
+    /** Wraps a connection that a mock server has accepted. */
+    RawClient(Socket accepted) {
+        this.socket = accepted;
+    }
+
+    /** Connects to the port for other servers with direct TLS. */
+    static RawClient server(NodeProcess node, int port, String source) throws IOException {
+        return new RawClient(
+                new DirectTls("xmpp-server").createSocket(), source, new InetSocketAddress(node.address(), port));
+    }
+
     /** Connects without TLS from the given source address. */
     static RawClient plain(NodeProcess node, int port, String source) throws IOException {
         return new RawClient(new Socket(), source, new InetSocketAddress(node.address(), port));
