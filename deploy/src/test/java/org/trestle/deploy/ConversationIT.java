@@ -1,5 +1,6 @@
 package org.trestle.deploy;
 
+import org.trestle.xmpp.session.DeviceNames;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -120,6 +121,45 @@ final class ConversationIT {
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             assertTrue(output.contains("Total lost packets 0 "), output);
         }
+    }
+
+    @Test
+    void turnCredentialsAndAllocationsEndWithTheirLogin() throws Exception {
+        NodeProcess relay = cluster.node(2);
+        String dora = "dora@" + TestCluster.DOMAIN;
+        cluster.addUser("dora", "dora's password");
+        AdvertisedRelays.Service phone = turnCredentials("phone");
+        AdvertisedRelays.Service desk = turnCredentials("desk");
+        assertEquals(0, allocate(relay, phone).code());
+        RelayedCall deskCall = allocate(relay, desk);
+
+        cluster.node(1).command("xmpp", "user", "revoke", dora, DeviceNames.ofResource(dora, "phone"));
+        awaitAllocations(relay, 1);
+        assertEquals(401, allocate(relay, phone).code());
+        assertEquals(0, deskCall.bindChannelToLoopback(40_000), "the call of the other device continues");
+        assertEquals(0, allocate(relay, turnCredentials("phone")).code(), "a new login gets valid credentials");
+
+        cluster.node(1).command("xmpp", "user", "del", dora);
+        cluster.addUser("dora", "dora's password");
+        awaitAllocations(relay, 0);
+        assertEquals(401, allocate(relay, desk).code(), "a new account of the same name revives nothing");
+    }
+
+    private AdvertisedRelays.Service turnCredentials(String resource) throws Exception {
+        TestClient client = closing.add(TestClient.login(cluster.node(1), "dora", "dora's password", resource));
+        return AdvertisedRelays.of(client).awaitSecured(cluster.node(1).address(), cluster.node(1).sharedPort());
+    }
+
+    private RelayedCall allocate(NodeProcess relay, AdvertisedRelays.Service credentials) throws IOException {
+        return closing.add(RelayedCall.open(relay, credentials.username(), credentials.password()));
+    }
+
+    /** The clients send nothing meanwhile, so the relay has to end the allocations by itself. */
+    private static void awaitAllocations(NodeProcess relay, int count) {
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> count + " allocations remain: " + relay.command("node", "status", "--json"),
+                () -> relay.command("node", "status", "--json").matches("(?s).*\"allocations\":" + count + "\\D.*"));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package org.trestle.node;
 
+import org.trestle.turn.credentials.RevokedLogins;
 import java.io.FileDescriptor;
 import java.io.PrintStream;
 import java.net.InetAddress;
@@ -203,6 +204,7 @@ public final class TurnMain {
                         new EmbeddedTurnRelay.Dependencies(
                                 turn.realmOrDefault(),
                                 () -> credentials,
+RevokedLogins.NONE,
                                 AlternateServers.NONE,
                                 new RelayEventLogger(System::currentTimeMillis),
                                 keys,

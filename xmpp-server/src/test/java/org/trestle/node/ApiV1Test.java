@@ -244,7 +244,7 @@ final class ApiV1Test {
         create("serverAddress=10.0.0.2&type=cms&useShortTermCredentials=true&sharedSecret=a+long+shared+secret");
         create("serverAddress=10.0.0.3"); // unusable without credentials
         assertEquals(3, notifications.size());
-        ExtDiscoServiceProvider.Logins logins = offered.logins("alice@example.com");
+        ExtDiscoServiceProvider.Logins logins = offered.logins("alice@example.com", "");
         assertEquals(
                 "192.0.2.1:3478/udp ours, 10.0.0.2:3478/tcp 1795318200:alice@example.com, "
                         + "10.0.0.2:3478/udp 1795318200:alice@example.com, turn.example.com:3478/udp u, "

@@ -63,6 +63,26 @@ public final class CredentialRevocations {
         return tables.get(ReplicatedAccountStore.TABLE, jid) == null || isRevoked(jid, credential);
     }
 
+    /**
+     * Returns a text that identifies a login and its account, for a holder that is not stored on the server, such as a TURN
+     * username. The text is not secret. It is empty if there is no such account, as for an anonymous user.
+     */
+    public String reference(String jid, LoginCredential credential) {
+        Row account = tables.get(ReplicatedAccountStore.TABLE, jid);
+        return account == null ? "" : Long.toHexString(AccountIdentity.of(account)) + ":" + credential.encode();
+    }
+
+    /** Like {@link #isRevokedOrDeleted}, for a {@link #reference}. A malformed reference counts as revoked. */
+    public boolean isReferenceRevoked(String jid, String reference) {
+        String identity = Long.toHexString(AccountIdentity.of(tables, jid)) + ":";
+        try {
+            return !reference.startsWith(identity)
+                    || isRevokedOrDeleted(jid, LoginCredential.decode(reference.substring(identity.length())));
+        } catch (IllegalArgumentException malformed) {
+            return true;
+        }
+    }
+
     /** Returns a number that grows whenever all credentials of the account are revoked together. It starts at 0. */
     public long minGeneration(String jid) {
         return RevocationRecord.decode(tables.get(TABLE, jid)).minGeneration();

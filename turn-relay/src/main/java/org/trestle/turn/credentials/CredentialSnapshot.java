@@ -117,13 +117,18 @@ public record CredentialSnapshot(
      * time-limited credentials are disabled.
      */
     public @Nullable IssuedCredentials issue(String name, Duration lifetime, Instant now) {
+        return issue(name, "", lifetime, now);
+    }
+
+    /** Issues credentials that end with a login; see {@link TimeLimitedUsername#login}. */
+    public @Nullable IssuedCredentials issue(String name, String login, Duration lifetime, Instant now) {
         TurnRestSharedSecret newest = newest();
         if (newest == null || !timeLimited) {
             return null;
         }
         Instant expires = Instant.ofEpochSecond(now.plus(lifetime).getEpochSecond());
         Revocation last = revoked.get(name);
-        String username = new TimeLimitedUsername(expires, last == null ? 0 : last.generation(), name).username();
+        String username = new TimeLimitedUsername(expires, last == null ? 0 : last.generation(), name, login).username();
         return new IssuedCredentials(
                 username, TimeLimitedUsername.password(newest.secret(), username), expires, newest.epoch());
     }

@@ -20,7 +20,12 @@ import org.trestle.turn.stun.PasswordAlgorithm;
  * credentials. Thread-safe.
  */
 public final class SnapshotCredentialLookup implements RelayCredentials {
+    private static final CredentialRefusal LOGIN_REVOKED = new CredentialRefusal(
+            CredentialRefusalCause.REVOKED,
+            "the login that obtained it was revoked; its user gets new credentials after logging in again");
+
     private final Supplier<CredentialSnapshot> snapshot;
+    private final RevokedLogins revokedLogins;
     private final String realm;
     private final LongSupplier clock;
     private volatile UserHashIndex hashes;
@@ -33,6 +38,12 @@ public final class SnapshotCredentialLookup implements RelayCredentials {
 
     /** @param clock the wall clock in milliseconds since 1970 */
     public SnapshotCredentialLookup(Supplier<CredentialSnapshot> snapshot, String realm, LongSupplier clock) {
+        this(snapshot, RevokedLogins.NONE, realm, clock);
+    }
+
+    public SnapshotCredentialLookup(
+            Supplier<CredentialSnapshot> snapshot, RevokedLogins revokedLogins, String realm, LongSupplier clock) {
+        this.revokedLogins = revokedLogins;
         this.snapshot = snapshot;
         this.realm = realm;
         this.clock = clock;
@@ -47,9 +58,11 @@ public final class SnapshotCredentialLookup implements RelayCredentials {
         List<PasswordCandidate> candidates = now.candidates(name, moment);
         List<Key> validKeys = new ArrayList<>(candidates.size());
         List<RetiredKey> retired = new ArrayList<>();
+        TimeLimitedUsername withLogin = withLogin(now, name);
+        boolean loggedOut = withLogin != null && revokedLogins.contains(withLogin);
         for (PasswordCandidate candidate : candidates) {
             Key key = new PasswordKey(username, realm, candidate);
-            var refusal = candidate.refusal();
+            var refusal = loggedOut ? LOGIN_REVOKED : candidate.refusal();
             if (refusal == null) {
                 validKeys.add(key);
             } else {
@@ -61,6 +74,18 @@ public final class SnapshotCredentialLookup implements RelayCredentials {
             return new UnknownUser(reason(mismatch.cause()), mismatch.message(), retired);
         }
         return new KnownUser(name, account(now, name), validKeys, retired, Long.MAX_VALUE);
+    }
+
+    @Override
+    public boolean hasRevokedLogin(String username) {
+        TimeLimitedUsername withLogin = withLogin(snapshot.get(), username);
+        return withLogin != null && revokedLogins.containsAllocated(withLogin);
+    }
+
+    /** Returns the parsed username if it refers to a login, and otherwise null. */
+    private static @Nullable TimeLimitedUsername withLogin(CredentialSnapshot snapshot, String username) {
+        TimeLimitedUsername parsed = snapshot.users().containsKey(username) ? null : TimeLimitedUsername.parse(username);
+        return parsed == null || parsed.login().isEmpty() ? null : parsed;
     }
 
     @Override

@@ -15,12 +15,21 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>After a user's credentials have been revoked, new usernames have the form {@code expiry;generation:name}, where
  * the generation number identifies the revocation. The generation precedes the colon, so everything after the colon
- * always belongs to the name.
+ * belongs to the name.
+ *
+ * <p>The name may be followed by {@code /login=} and a reference to the login that obtained the credentials. Only the
+ * issuer can interpret that reference. Quotas and the revocation of a user apply to the name without it.
  *
  * @param generation 0 if the username contains no generation
+ * @param login empty if the username refers to no login
  */
-public record TimeLimitedUsername(Instant expiry, long generation, String name) {
+public record TimeLimitedUsername(Instant expiry, long generation, String name, String login) {
     private static final int MAX_DIGITS = 12;
+    private static final String LOGIN_MARKER = "/login=";
+
+    public TimeLimitedUsername(Instant expiry, long generation, String name) {
+        this(expiry, generation, name, "");
+    }
 
     /** Parses a username. Returns null if it is not time-limited. */
     public static @Nullable TimeLimitedUsername parse(String username) {
@@ -32,8 +41,13 @@ public record TimeLimitedUsername(Instant expiry, long generation, String name) 
         if (expiry < 0 || generation < 0 || (semicolon >= 0 && colon < 0)) {
             return null;
         }
+        String name = colon < 0 ? "" : username.substring(colon + 1);
+        int marker = name.lastIndexOf(LOGIN_MARKER);
         return new TimeLimitedUsername(
-                Instant.ofEpochSecond(expiry), generation, colon < 0 ? "" : username.substring(colon + 1));
+                Instant.ofEpochSecond(expiry),
+                generation,
+                marker < 0 ? name : name.substring(0, marker),
+                marker < 0 ? "" : name.substring(marker + LOGIN_MARKER.length()));
     }
 
     /** Parses a decimal number. Returns a negative value if the text is not a number or has too many digits. */
@@ -54,7 +68,8 @@ public record TimeLimitedUsername(Instant expiry, long generation, String name) 
 
     /** Returns the value of the USERNAME attribute. */
     public String username() {
-        return expiry.getEpochSecond() + (generation == 0 ? "" : ";" + generation) + ":" + name;
+        return expiry.getEpochSecond() + (generation == 0 ? "" : ";" + generation) + ":" + name
+ + (login.isEmpty() ? "" : LOGIN_MARKER + login);
     }
 
     /** Derives the password from {@code secret}. */

@@ -32,6 +32,14 @@ public interface RelayCredentials {
         return "";
     }
 
+    /**
+     * Returns whether the login that obtained this username has been revoked. The relay asks periodically for each
+     * allocation, because a client can relay media for minutes without sending a request.
+     */
+    default boolean hasRevokedLogin(String username) {
+        return false;
+    }
+
     /** The result of a lookup. */
     sealed interface LookupResult permits KnownUser, UnknownUser {}
 

@@ -1,5 +1,6 @@
 package org.trestle.edge;
 
+import org.trestle.turn.credentials.RevokedLogins;
 import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -61,6 +62,7 @@ final class EdgeTurnRelay implements EdgeTurnRelayOperations, AlternateServers {
                         new EmbeddedTurnRelay.Dependencies(
                                 realm == null ? TurnConfig.DEFAULT_REALM : realm,
                                 () -> policy.credentials(),
+RevokedLogins.NONE,
                                 this,
                                 journal,
                                 keys,

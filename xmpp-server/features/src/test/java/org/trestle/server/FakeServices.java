@@ -34,7 +34,7 @@ final class FakeServices implements ExtDiscoServiceProvider {
     }
 
     @Override
-    public Logins logins(String name) {
+    public Logins logins(String name, String loginReference) {
         Login all = login(name);
         return service -> service.equals(WITH_ITS_OWN) ? new Login("everybody", "secret", null) : all;
     }

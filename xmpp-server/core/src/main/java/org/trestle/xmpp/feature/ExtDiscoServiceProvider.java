@@ -39,10 +39,11 @@ public interface ExtDiscoServiceProvider {
     }
 
     /**
-     * Issues new credentials for each service. By default, all services share the credentials that {@link #login}
-     * returns.
+     * Issues new credentials for each service. Services that can check it end them when the session's login is revoked.
+     *
+     * @param loginReference identifies that login, as {@link FeatureServices#loginReference} does; or empty
      */
-    default Logins logins(String name) {
+    default Logins logins(String name, String loginReference) {
         Login all = login(name);
         return service -> all;
     }

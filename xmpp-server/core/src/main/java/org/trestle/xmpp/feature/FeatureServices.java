@@ -1,5 +1,7 @@
 package org.trestle.xmpp.feature;
 
+import org.trestle.xmpp.session.DeviceNames;
+import org.trestle.auth.accounts.CredentialRevocations;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
@@ -54,10 +56,14 @@ public record FeatureServices(
 
     /** Returns the session with this address if it is on this node. */
     public @Nullable Endpoint localSession(Jid address) {
-        Binding binding = address instanceof FullJid full
+        Binding binding = binding(address);
+        return binding == null ? null : endpoints.get(binding.session());
+    }
+
+    private @Nullable Binding binding(Jid address) {
+        return address instanceof FullJid full
                 ? cluster.directory().binding(full.bareJid().toString(), full.resource())
                 : null;
-        return binding == null ? null : endpoints.get(binding.session());
     }
 
     /**
@@ -75,6 +81,28 @@ public record FeatureServices(
 
     public ComponentNames componentNames() {
         return new ComponentNames(callBridges, domains);
+    }
+
+    /**
+     * Returns the {@linkplain CredentialRevocations#reference reference} to the login of a session, or an empty
+     * text if the address belongs to no account. It is also empty below feature level 6, where some relays would take it
+     * for a part of the user's name.
+     */
+    public String loginReference(Jid address) {
+        return cluster.level() < Cluster.LEVEL_VERIFIED_DATA
+                ? ""
+                : accounts.revocations().reference(address.bare().toString(), currentCredential(address));
+    }
+
+    private LoginCredential currentCredential(Jid address) {
+        if (localSession(address) instanceof ClientSession session && session.loop().inEventLoop()) {
+            return session.credential();
+        }
+        // Other threads and nodes know only the session's device, and that the session has not been ended yet.
+        Binding binding = binding(address);
+        return binding == null
+                ? LoginCredential.UNRECORDED
+                : accounts.revocations().issue(binding.account(), DeviceNames.of(binding));
     }
 
     /** Returns the principal to which the requests of this address are charged. */

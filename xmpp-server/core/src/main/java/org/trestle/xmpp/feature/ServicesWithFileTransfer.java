@@ -19,8 +19,8 @@ record ServicesWithFileTransfer(ExtDiscoServiceProvider relays, FileTransferEndp
     }
 
     @Override
-    public Logins logins(String name) {
-        return relays.logins(name);
+    public Logins logins(String name, String loginReference) {
+        return relays.logins(name, loginReference);
     }
 
     @Override

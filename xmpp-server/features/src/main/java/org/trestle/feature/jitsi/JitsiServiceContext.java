@@ -50,6 +50,11 @@ public final class JitsiServiceContext {
         return context.services().isOutside(participant) ? services.outside() : services;
     }
 
+    /** Returns the reference to the login with which the participant's TURN credentials end. */
+    public String loginReference(Jid participant) {
+        return context.services().loginReference(participant);
+    }
+
     /**
      * Creates the per-meeting storage with this name. The listener is called on every node when the data of a meeting
      * changes.

@@ -436,7 +436,17 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
 
     /** Issues credentials for {@code name} with the given lifetime, or returns null if none can be issued now. */
     public @Nullable Login login(String name, Duration lifetime) {
-        IssuedCredentials issued = tables.credentials().issue(name, lifetime, timers.now());
+        return login(name, "", lifetime);
+    }
+
+    @Override
+    public Logins logins(String name, String loginReference) {
+        Login all = login(name, loginReference, tables.lifetime());
+        return service -> all;
+    }
+
+    private @Nullable Login login(String name, String loginReference, Duration lifetime) {
+        IssuedCredentials issued = tables.credentials().issue(name, loginReference, lifetime, timers.now());
         return issued == null ? null : new Login(issued.username(), issued.password(), issued.expires());
     }
 

@@ -1,5 +1,6 @@
 package org.trestle.feature.turn;
 
+import org.trestle.auth.accounts.CredentialRevocations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -78,11 +79,13 @@ public final class RelayLauncher {
     EmbeddedTurnRelay relay(LocalTurnSettings now, String realm, AlternateServers alternates) throws ConsoleException {
         RelayAddressPlan plan = plan(now);
         RelayPortCheck.check(plan, null);
+        CredentialRevocations revocations = new CredentialRevocations(dependencies.cluster().tables());
         CompletionStage<EmbeddedTurnRelay> starting = EmbeddedTurnRelay.start(
                 plan,
                 new EmbeddedTurnRelay.Dependencies(
                         realm,
                         dependencies.tables()::credentials,
+username -> revocations.isReferenceRevoked(username.name(), username.login()),
                         alternates,
                         journal,
                         identity.keys(),

@@ -1,5 +1,6 @@
 package org.trestle.runtime.relay;
 
+import org.trestle.turn.credentials.RevokedLogins;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.Channel;
@@ -84,6 +85,7 @@ public final class EmbeddedTurnRelay {
     public record Dependencies(
             String realm,
             Supplier<CredentialSnapshot> credentialSnapshot,
+            RevokedLogins revokedLogins,
             AlternateServers alternates,
             RelayEventLogger journal,
             KeyManager keys,
@@ -103,7 +105,7 @@ public final class EmbeddedTurnRelay {
         PortPool ports =
                 new PortPool(config.relayPorts().first(), config.relayPorts().last(), new SecureRandom());
         SnapshotCredentialLookup credentials = new SnapshotCredentialLookup(
-                dependencies.credentialSnapshot(), dependencies.realm(), RelayClock.SYSTEM::epochMillis);
+                dependencies.credentialSnapshot(), dependencies.revokedLogins(), dependencies.realm(), RelayClock.SYSTEM::epochMillis);
         NonceSecret nonces = new NonceSecret(new SecureRandom(), RelayClock.SYSTEM.nanos());
         RelaySettings settings = RelaySettingsFactory.settings(plan, dependencies.realm());
         ByteBufAllocator allocator = PooledByteBufAllocator.DEFAULT;

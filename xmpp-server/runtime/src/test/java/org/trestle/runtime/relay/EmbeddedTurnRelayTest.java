@@ -1,5 +1,6 @@
 package org.trestle.runtime.relay;
 
+import org.trestle.turn.credentials.RevokedLogins;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -86,6 +87,7 @@ final class EmbeddedTurnRelayTest {
                         new EmbeddedTurnRelay.Dependencies(
                                 "trestle",
                                 () -> snapshot,
+RevokedLogins.NONE,
                                 AlternateServers.NONE,
                                 journal,
                                 keys,

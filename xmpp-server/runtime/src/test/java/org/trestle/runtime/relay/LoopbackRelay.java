@@ -1,5 +1,6 @@
 package org.trestle.runtime.relay;
 
+import org.trestle.turn.credentials.RevokedLogins;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -48,6 +49,7 @@ public final class LoopbackRelay implements AutoCloseable {
                         new EmbeddedTurnRelay.Dependencies(
                                 "trestle",
                                 () -> snapshot,
+RevokedLogins.NONE,
                                 AlternateServers.NONE,
                                 new RelayEventLogger(System::currentTimeMillis),
                                 keys,

@@ -1,5 +1,6 @@
 package org.trestle.runtime.relay;
 
+import org.trestle.turn.credentials.RevokedLogins;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -77,6 +78,7 @@ final class RelayClientsTest {
                         new EmbeddedTurnRelay.Dependencies(
                                 "trestle",
                                 () -> CredentialSnapshot.of(config.users()),
+RevokedLogins.NONE,
                                 AlternateServers.NONE,
                                 new RelayEventLogger(System::currentTimeMillis),
                                 keys,

@@ -111,10 +111,10 @@ public final class EdgeTurnServerAdvertiser implements ExtDiscoServiceProvider {
      * the nodes' relays, because that server may be an edge proxy, which must never receive them.
      */
     @Override
-    public Logins logins(String name) {
+    public Logins logins(String name, String loginReference) {
         Map<Service, EdgeRecord> edges = ofEdges();
         Set<Service> otherServices = Set.copyOf(others().services());
-        Logins otherLogins = others().logins(name);
+        Logins otherLogins = others().logins(name, loginReference);
         Instant now = parts.clock().get();
         return service -> {
             EdgeRecord edge = edges.get(service);

@@ -1,7 +1,8 @@
 package org.trestle.feature.turn.extdisco;
 
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Logins;
+import java.util.Objects;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.RequestCost;
 import org.trestle.protocol.jid.Jid;
@@ -60,7 +61,7 @@ public final class ExtDiscoFeature implements Feature {
                         // session may
                         // have switched between an edge proxy and a direct connection.
                         (isOutside ? inside : outside).push().forget(request.iq());
-                        list(side.services(), side.push(), request);
+                        list(side.services(), side.push(), request, logins(context, side, request));
                     }
                 });
         context.iq(
@@ -71,7 +72,8 @@ public final class ExtDiscoFeature implements Feature {
                 AccessRule.LOCAL.costing(RequestCost.MEMORY),
                 request -> {
                     if (allowed(context, request)) {
-                        credentials((isOutside(context, request) ? outside : inside).services(), request);
+                        Side side = isOutside(context, request) ? outside : inside;
+                        credentials(side.services(), request, logins(context, side, request));
                     }
                 });
     }
@@ -98,10 +100,9 @@ public final class ExtDiscoFeature implements Feature {
         return context.components().get().contains(from.domain());
     }
 
-    private static void list(ExtDiscoServiceProvider services, ServiceUpdatePusher push, IqRequest request) {
+    private static void list(ExtDiscoServiceProvider services, ServiceUpdatePusher push, IqRequest request, Logins logins) {
         String type = request.element().attribute("type");
         Element.Builder list = Element.of("services", NAMESPACE).attribute("type", type);
-        var logins = services.logins(name(request));
         for (Service service : services.services()) {
             if (type == null || type.equals(service.type())) {
                 list.child(ServiceElements.element(service, logins.of(service), null));
@@ -111,7 +112,7 @@ public final class ExtDiscoFeature implements Feature {
         request.answer(list.build());
     }
 
-    private static void credentials(ExtDiscoServiceProvider services, IqRequest request) {
+    private static void credentials(ExtDiscoServiceProvider services, IqRequest request, Logins logins) {
         List<Element> asked = request.element().children();
         Element wanted = request.element().child("service", NAMESPACE);
         if (wanted == null
@@ -128,7 +129,6 @@ public final class ExtDiscoFeature implements Feature {
             request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND));
             return;
         }
-        var logins = services.logins(name(request));
         if (matching.stream().allMatch(service -> logins.of(service) == null)) {
             request.refuse(StanzaError.of(
                     Condition.SERVICE_UNAVAILABLE, "credentials cannot be issued at the moment; try again later"));
@@ -146,12 +146,9 @@ public final class ExtDiscoFeature implements Feature {
                 && (port == null || port.equals(Integer.toString(service.port())));
     }
 
-    /**
-     * Returns the requester's bare JID, which is the name for which credentials are issued. {@link #allowed} has
-     * already verified that the request has a sender.
-     */
-    private static String name(IqRequest request) {
-        @Nullable Jid from = request.iq().from();
-        return from == null ? "" : from.bare().toString();
+    /** Issues credentials for the requester's bare JID. {@link #allowed} has verified that the request has a sender. */
+    private static Logins logins(FeatureContext context, Side side, IqRequest request) {
+        Jid from = Objects.requireNonNull(request.iq().from());
+        return side.services().logins(from.bare().toString(), context.services().loginReference(from));
     }
 }

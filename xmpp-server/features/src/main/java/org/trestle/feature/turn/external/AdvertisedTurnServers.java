@@ -63,14 +63,14 @@ public final class AdvertisedTurnServers implements ExtDiscoServiceProvider {
     }
 
     @Override
-    public Logins logins(String name) {
-        Login clusterLogin = own.login(name);
+    public Logins logins(String name, String loginReference) {
+        Logins ownLogins = own.logins(name, loginReference);
         List<Service> oursToo = own.services();
         Map<Service, ExternalTurnServer> foreign = new HashMap<>(byService());
         foreign.keySet().removeAll(oursToo);
         return service -> {
             ExternalTurnServer relay = foreign.get(service);
-            return relay == null ? clusterLogin : login(relay, name, clock.get());
+            return relay == null ? ownLogins.of(service) : login(relay, name, clock.get());
         };
     }
 
