@@ -143,7 +143,8 @@ final class LimitsPage {
                 Each handler declares who may use it and its most expensive resource. Before the handler runs, the node charges that resource's
                 units to the sender's [allowance](#rates). The handler may refuse more senders than its rule does.
 
-                An IQ request is charged to its principal, and an HTTP request to its network. Components are exempt. Messages, presence, the HTTP
+                An IQ request is charged to its principal, and an HTTP request to its network. Components are exempt. Available presence, non-stanza
+                elements and the end of a subscription are charged, but never refused. Messages, directed presence, the HTTP
                 requests of an authenticated BOSH session, WebSocket upgrades and uploads cost no units; their connections and budgets limit them.
                 """);
         page.row("Handler", "Open to", "Cost", "Units");
@@ -157,6 +158,13 @@ final class LimitsPage {
             } else if (handler instanceof DeclaredHandler.PreAuthRequest request) {
                 String name = "IQ `" + request.name() + "` in `" + request.namespace() + "`";
                 targets.put(cells(name, handler.policy()), Set.of("before login"));
+            } else if (handler instanceof DeclaredHandler.Nonza nonza) {
+                String name = "Element `" + nonza.name() + "` in `" + nonza.namespace() + "`";
+                targets.put(cells(name, handler.policy()), Set.of());
+            } else if (handler instanceof DeclaredHandler.Subscriptions) {
+                targets.put(cells("Presence subscriptions", handler.policy()), Set.of());
+            } else if (handler instanceof DeclaredHandler.PresenceListener listener) {
+                targets.put(cells("Available presence, for " + listener.name(), handler.policy()), Set.of());
             } else if (handler instanceof DeclaredHandler.Service service) {
                 targets.put(cells("Service `" + service.name() + "`", handler.policy()), Set.of());
             }

@@ -1,5 +1,7 @@
 package org.trestle.server;
 
+import org.trestle.cluster.budget.RequestCost;
+import java.util.stream.Collectors;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -69,6 +71,10 @@ final class StanzaAccessMatrixTest {
     private FederatedNetwork.Site site;
     private Accounts accounts;
     private List<DeclaredHandler> handlers;
+
+    /** The handlers of presence and of non-stanza elements, which have no reply. */
+    private List<DeclaredHandler> oneWayHandlers;
+
     private int number;
 
     @BeforeAll
@@ -81,7 +87,10 @@ final class StanzaAccessMatrixTest {
                 .commit(JitsiInstallations.put(Change.of(), JitsiInstallation.of(DOMAIN, false))
                         .build()));
         accounts = site.cluster.node(0).accounts;
-        handlers = site.cluster.node(0).core.features().declaredHandlers();
+        Map<Boolean, List<DeclaredHandler>> byKind = site.cluster.node(0).core.features().declaredHandlers().stream()
+                .collect(Collectors.partitioningBy(handler -> oneWayInput(handler, "") == null));
+        handlers = byKind.get(true);
+        oneWayHandlers = byKind.get(false);
         for (String name : List.of("alice", "user", "friend", "stranger")) {
             await(accounts.add(name + "@" + DOMAIN, "secret", false));
         }
@@ -135,6 +144,51 @@ final class StanzaAccessMatrixTest {
                         .map(type -> DynamicTest.dynamicTest(type + " " + handler, () -> check(handler, type))));
     }
 
+    @TestFactory
+    Stream<DynamicTest> oneWayHandlersRefuseUnauthenticatedClients() {
+        assertTrue(oneWayHandlers.size() >= 5, "the features have registered their handlers");
+        return oneWayHandlers.stream()
+                .map(handler -> DynamicTest.dynamicTest(handler.toString(), () -> {
+                    assertFalse(handler.policy().access().admits(PrincipalClass.UNAUTHENTICATED));
+                    try (Wire wire = new Wire(site.servers.get(0).clients().get(0))) {
+                        wire.send(OPEN).until("</stream:features>");
+                        wire.send(oneWayInput(handler, "")).until("<stream:error>");
+                    }
+                }));
+    }
+
+    @TestFactory
+    Stream<DynamicTest> oneWayHandlersChargeTheSessionsThatTheyAdmit() {
+        return oneWayHandlers.stream()
+                .flatMap(handler -> Stream.of(PrincipalClass.ACCOUNT, PrincipalClass.GUEST, PrincipalClass.ANONYMOUS)
+                        .filter(handler.policy().access()::admits)
+                        .map(type -> DynamicTest.dynamicTest(type + " " + handler, () -> checkCharge(handler, type))));
+    }
+
+    private void checkCharge(DeclaredHandler handler, PrincipalClass type) throws IOException {
+        Sender sender = senders.get(type);
+        RequestCostLimiter costs = site.servers.get(0).core().features().requestCosts();
+        long before = costs.chargedUnits();
+        sender.wire().send(oneWayInput(handler, sender.address()) + ping()).until(reply());
+        long ping = RequestCost.MEMORY.units();
+        assertTrue(costs.chargedUnits() - before >= ping + handler.policy().cost().units());
+    }
+
+    /** Returns input that reaches a handler without a reply, or null if the handler answers requests. */
+    private static @Nullable String oneWayInput(DeclaredHandler handler, String from) {
+        if (handler instanceof DeclaredHandler.Nonza nonza) {
+            return "<" + nonza.name() + " xmlns='" + nonza.namespace() + "'/>";
+        } else if (handler instanceof DeclaredHandler.Subscriptions) {
+            return "<presence type='subscribe' to='nobody@" + DOMAIN + "'"
+                    + (from.isEmpty() ? "" : " from='" + from + "'") + "/>";
+        }
+        return handler instanceof DeclaredHandler.PresenceListener ? "<presence/>" : null;
+    }
+
+    private String ping() {
+        return "<iq type='get' id='m" + ++number + "' to='" + DOMAIN + "'><ping xmlns='urn:xmpp:ping'/></iq>";
+    }
+
     /** Runs last, because it leaves the senders with an hour of debt. */
     @TestFactory
     @Order(Integer.MAX_VALUE)
@@ -155,11 +209,34 @@ final class StanzaAccessMatrixTest {
                 .until("<iq[^>]* id='p'[^>]*>")
                 .group();
         assertTrue(pong.contains("type='result'"), "another account on the same network is served: " + pong);
+        checkOneWayRefusals();
         return handlers.stream()
                 .flatMap(handler -> Stream.of(PrincipalClass.values())
                         .filter(type -> canAddress(handler, type)
                                 && handler.policy().access().admits(type))
                         .map(type -> DynamicTest.dynamicTest(type + " " + handler, () -> checkRefusal(handler, type))));
+    }
+
+    private void checkOneWayRefusals() throws IOException {
+        Wire account = senders.get(PrincipalClass.ACCOUNT).wire();
+        for (DeclaredHandler handler : oneWayHandlers) {
+            // The stream stays open in every case.
+            String output = account.send(oneWayInput(handler, "") + ping())
+                    .until("^.*?" + reply())
+                    .group();
+            assertEquals(
+                    handler instanceof DeclaredHandler.Subscriptions,
+                    output.matches("(?s).*<presence[^>]*type='error'.*" + RequestCostLimiter.REFUSAL + ".*</presence>.*"),
+                    output);
+        }
+        // The other server drops an error for a bare JID, so the recipient has to show that the request was refused.
+        Wire recipient = site.available(0, "stranger");
+        String to = " to='stranger@" + DOMAIN + "'";
+        senders.get(PrincipalClass.REMOTE)
+                .wire()
+                .send("<presence type='subscribe'" + to + "/><message type='chat'" + to + "><body>next</body></message>");
+        String received = recipient.until("^.*?next").group();
+        assertFalse(received.contains("subscribe"), received);
     }
 
     private void checkRefusal(DeclaredHandler handler, PrincipalClass type) throws IOException {
@@ -231,6 +308,7 @@ final class StanzaAccessMatrixTest {
             await(CompletableFuture.runAsync(() -> {}, loop));
             StringBuilder requests = new StringBuilder();
             handlers.forEach(handler -> requests.append(request(handler, alice)));
+            oneWayHandlers.forEach(handler -> requests.append(oneWayInput(handler, "")));
             String output = wire.send(requests + "</stream:stream>")
                     .until("^.*</stream:stream>")
                     .group();

@@ -1,5 +1,6 @@
 package org.trestle.cluster.budget;
 
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
 /** Charges the declared {@link RequestCost} of each request to its principal. Thread-safe. */
@@ -10,6 +11,7 @@ public final class RequestCostLimiter {
     private static final int CLASS_TOTAL_FACTOR = 4;
 
     private final KeyedRateLimiter units;
+    private final LongAdder charged = new LongAdder();
 
     public RequestCostLimiter(LongSupplier nanoTime) {
         units = new KeyedRateLimiter(LimitedRate.REQUEST_UNITS, nanoTime)
@@ -18,7 +20,19 @@ public final class RequestCostLimiter {
 
     /** Returns false, and charges nothing, if the request must be refused. Components act for many users and are exempt. */
     public boolean tryCharge(Principal principal, RequestCost cost) {
-        return principal.type() == PrincipalClass.COMPONENT || units.tryAcquire(principal, cost.units());
+        if (principal.type() == PrincipalClass.COMPONENT) {
+            return true;
+        }
+        boolean admitted = units.tryAcquire(principal, cost.units());
+        if (admitted) {
+            charged.add(cost.units());
+        }
+        return admitted;
+    }
+
+    /** Returns the units that have been charged to all principals so far. */
+    public long chargedUnits() {
+        return charged.sum();
     }
 
     /** Returns the buckets, whose keys are the {@linkplain Principal#payers payers}. */

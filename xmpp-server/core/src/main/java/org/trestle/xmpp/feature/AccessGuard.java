@@ -1,5 +1,7 @@
 package org.trestle.xmpp.feature;
 
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.protocol.stanza.Presence;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -48,6 +50,33 @@ final class AccessGuard {
         return isServiceDomain.test(from.domain()) || costs.tryCharge(services.principalOf(from), policy.cost())
                 ? null
                 : TOO_MANY_REQUESTS;
+    }
+
+    /**
+     * Returns the error for a subscription stanza that the policy does not admit, or null. Only a request is refused for
+     * its cost, because a user must always be able to end a subscription.
+     */
+    @Nullable
+    StanzaError subscriptionRefusal(HandlerPolicy policy, Presence presence, Principal sender) {
+        if (!policy.access().admits(sender.type())) {
+            return FORBIDDEN;
+        }
+        return costs.tryCharge(sender, policy.cost()) || presence.type() != Presence.Type.SUBSCRIBE
+                ? null
+                : TOO_MANY_REQUESTS;
+    }
+
+    /**
+     * Returns whether the rule admits a session to work that cannot be refused for its cost. The work uses up the
+     * allowance for the session's requests, but causes no debt.
+     */
+    boolean admitsAndCharges(HandlerPolicy policy, ClientSession session) {
+        Principal principal = session.principal();
+        if (!policy.access().admits(principal.type())) {
+            return false;
+        }
+        costs.tryCharge(principal, policy.cost());
+        return true;
     }
 
     /** Returns a handler that first charges each request to the client's network. */

@@ -138,21 +138,27 @@ public interface FeatureContext {
      * Installs the presence rules. {@code inbound} receives subscriptions and probes from senders that are not local
      * accounts.
      *
+     * @param subscriptions applies to the subscription stanzas of all senders
      * @throws IllegalStateException if another feature has already installed them
      */
-    void presence(PresenceRules rules, InboundPresenceHandler inbound);
+    void presence(PresenceRules rules, HandlerPolicy subscriptions, InboundPresenceHandler inbound);
 
     /** Supplies the presence rules, which are available once all features are installed. */
     Supplier<PresenceRules> presence();
 
-    /** Registers the handler for a non-stanza element that a bound client sends. It runs on the client's event loop. */
-    void nonza(String name, String namespace, Consumer<ClientSession> handler);
+    /**
+     * Registers the handler for a non-stanza element that a bound client sends. It runs on the client's event loop. For a
+     * client that the policy does not admit, the element is unsupported.
+     */
+    void nonza(String name, String namespace, HandlerPolicy policy, Consumer<ClientSession> handler);
 
     /**
      * Registers a listener for a session's initial available presence and each later change. It runs on the session's
-     * event loop.
+     * event loop, for the sessions that the policy admits.
+     *
+     * @param name what the listener does, for the limits page
      */
-    void onAvailable(Consumer<ClientSession> listener);
+    void onAvailable(String name, HandlerPolicy policy, Consumer<ClientSession> listener);
 
     /**
      * Registers the handler for IQ responses to the server itself whose ID starts with {@code prefix} and a hyphen. It

@@ -1,5 +1,7 @@
 package org.trestle.xmpp.feature;
 
+import org.trestle.cluster.budget.Principal;
+import java.util.function.BiPredicate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -45,6 +47,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
 
     private record Nonza(String name, String namespace) {}
 
+    private final List<Feature> features;
     private final FeatureServices featureServices;
     private final RouteHooks hooks;
     private final StanzaRouter router;
@@ -55,9 +58,10 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     private final AccessGuard guard;
     private final List<DeclaredHandler> declared = new ArrayList<>();
     private @Nullable PresenceRules rules;
+    private BiPredicate<Presence, Principal> admitsSubscription = (presence, sender) -> true;
     private InboundPresenceHandler inbound = (presence, account, sender) -> false;
     private final List<Consumer<ClientSession>> available = new ArrayList<>();
-    private final Map<Nonza, Consumer<ClientSession>> nonzas = new HashMap<>();
+    private final Map<Nonza, Predicate<ClientSession>> nonzas = new HashMap<>();
     private final Map<String, Consumer<Iq>> answers = new HashMap<>();
     private final List<UndeliverableMessageHandler> unreceived = new ArrayList<>();
     private final DomainServiceRegistry services = new DomainServiceRegistry();
@@ -81,6 +85,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
             StanzaRouter router,
             Supplier<List<String>> components,
             Product product) {
+        this.features = List.copyOf(features);
         this.featureServices = featureServices;
         this.hooks = hooks;
         this.router = router;
@@ -125,6 +130,14 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
 
     @Override
     public boolean presence(Presence presence, BareJid account, @Nullable StanzaSource sender) {
+        Jid from = presence.from();
+        // The subscription stanzas of this server's sessions were charged before the sender's roster changed.
+        if (from != null
+                && presence.type() != Presence.Type.PROBE
+                && !featureServices.domains().test(from.domain())
+                && !admitsSubscription.test(presence, featureServices.principalOf(from))) {
+            return true;
+        }
         return inbound.handle(presence, account, sender);
     }
 
@@ -134,7 +147,7 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
         if (chosen == null) {
             throw new IllegalStateException("no feature has installed presence rules");
         }
-        return new PresenceRulesHookDecorator(chosen, hooks, router, available);
+        return new PresenceRulesHookDecorator(chosen, hooks, router, admitsSubscription, available);
     }
 
     @Override
@@ -164,6 +177,11 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
                 request.refuse(refusal);
             }
         });
+    }
+
+    /** Returns the installed feature of this class, which must exist. */
+    public <F extends Feature> F installed(Class<F> type) {
+        return features.stream().filter(type::isInstance).map(type::cast).findFirst().orElseThrow();
     }
 
     /** Returns the limiter to which the requests for all stanza handlers are charged. */
@@ -345,22 +363,31 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     }
 
     @Override
-    public void nonza(String name, String namespace, Consumer<ClientSession> handler) {
-        nonzas.put(new Nonza(name, namespace), handler);
+    public void nonza(String name, String namespace, HandlerPolicy policy, Consumer<ClientSession> handler) {
+        declared.add(new DeclaredHandler.Nonza(name, namespace, policy));
+        nonzas.put(new Nonza(name, namespace), session -> {
+            boolean admitted = guard.admitsAndCharges(policy, session);
+            if (admitted) {
+                handler.accept(session);
+            }
+            return admitted;
+        });
     }
 
     /** Dispatches a non-stanza element to its feature. Returns false if no feature handles it. */
     public boolean nonza(ClientSession session, Element element) {
-        Consumer<ClientSession> handler = nonzas.get(new Nonza(element.name(), element.namespace()));
-        if (handler != null) {
-            handler.accept(session);
-        }
-        return handler != null;
+        Predicate<ClientSession> handler = nonzas.get(new Nonza(element.name(), element.namespace()));
+        return handler != null && handler.test(session);
     }
 
     @Override
-    public void onAvailable(Consumer<ClientSession> listener) {
-        available.add(listener);
+    public void onAvailable(String name, HandlerPolicy policy, Consumer<ClientSession> listener) {
+        declared.add(new DeclaredHandler.PresenceListener(name, policy));
+        available.add(session -> {
+            if (guard.admitsAndCharges(policy, session)) {
+                listener.accept(session);
+            }
+        });
     }
 
     @Override
@@ -400,12 +427,21 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     }
 
     @Override
-    public void presence(PresenceRules rules, InboundPresenceHandler inbound) {
+    public void presence(PresenceRules rules, HandlerPolicy subscriptions, InboundPresenceHandler inbound) {
         if (this.rules != null) {
             throw new IllegalStateException("two features have installed presence rules");
         }
         this.rules = rules;
         this.inbound = inbound;
+        declared.add(new DeclaredHandler.Subscriptions(subscriptions));
+        admitsSubscription = (presence, sender) -> {
+            StanzaError refusal = guard.subscriptionRefusal(subscriptions, presence, sender);
+            Stanza error = refusal == null ? null : refusal.error(presence);
+            if (error != null) {
+                router.route(error, null);
+            }
+            return refusal == null;
+        };
     }
 
     @Override

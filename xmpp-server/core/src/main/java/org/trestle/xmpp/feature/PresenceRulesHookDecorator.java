@@ -1,5 +1,7 @@
 package org.trestle.xmpp.feature;
 
+import org.trestle.cluster.budget.Principal;
+import java.util.function.BiPredicate;
 import java.util.List;
 import java.util.function.Consumer;
 import org.trestle.protocol.jid.BareJid;
@@ -13,11 +15,12 @@ import org.trestle.xmpp.session.PresenceRules;
 
 /**
  * Wraps the presence rules to add two hooks. Subscription stanzas pass the features' routing filters first, and a
- * rejected one goes to the router, which refuses it like any other filtered stanza. Listeners are notified when a
+ * rejected one goes to the router, which refuses it like any other filtered stanza. They must then pass {@code admits}, which has answered the sender if it returns false.
+ * Listeners are notified when a
  * session sends available presence.
  */
 record PresenceRulesHookDecorator(
-        PresenceRules rules, RouteHooks hooks, StanzaRouter router, List<Consumer<ClientSession>> listeners)
+        PresenceRules rules, RouteHooks hooks, StanzaRouter router, BiPredicate<Presence, Principal> admits, List<Consumer<ClientSession>> listeners)
         implements PresenceRules {
 
     @Override
@@ -38,10 +41,10 @@ record PresenceRulesHookDecorator(
 
     @Override
     public void subscription(ClientSession session, Presence sent) {
-        if (hooks.applyFilters(sent, session) == null) {
-            rules.subscription(session, sent);
-        } else {
+        if (hooks.applyFilters(sent, session) != null) {
             router.route(sent, session);
+        } else if (admits.test(sent.withFrom(session.address()), session.principal())) {
+            rules.subscription(session, sent);
         }
     }
 

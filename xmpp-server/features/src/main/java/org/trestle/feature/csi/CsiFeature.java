@@ -1,5 +1,8 @@
 package org.trestle.feature.csi;
 
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
+import org.trestle.cluster.budget.AccessRule;
 import io.micrometer.core.instrument.Counter;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -33,13 +36,14 @@ public final class CsiFeature implements Feature {
                 session.setCsiQueue(new InactiveClientQueue(session.address(), saved));
             }
         };
-        context.nonza("inactive", NAMESPACE, deactivate);
+        HandlerPolicy policy = AccessRule.LOCAL.costing(RequestCost.MEMORY);
+        context.nonza("inactive", NAMESPACE, policy, deactivate);
         context.inlineBind(NAMESPACE, (session, request) -> {
             if (request.child("inactive", NAMESPACE) != null) {
                 deactivate.accept(session);
             }
             return CompletableFuture.completedFuture(List.of());
         });
-        context.nonza("active", NAMESPACE, session -> session.setCsiQueue(null));
+        context.nonza("active", NAMESPACE, policy, session -> session.setCsiQueue(null));
     }
 }

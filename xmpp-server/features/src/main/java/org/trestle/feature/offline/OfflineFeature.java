@@ -1,5 +1,7 @@
 package org.trestle.feature.offline;
 
+import org.trestle.cluster.budget.RequestCost;
+import org.trestle.cluster.budget.AccessRule;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
@@ -78,7 +80,7 @@ public final class OfflineFeature implements Feature {
         OfflineDelivery delivery = new OfflineDelivery(context, store);
         context.disco("msgoffline", IqHandlerScope.SERVER);
         context.undeliverable((message, account, sender) -> storeMessage(context, store, message, account, sender));
-        context.onAvailable(delivery::available);
+        context.onAvailable("offline messages", AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE), delivery::available);
         context.route().beforeLogDelivery(delivery::beforeLogDelivery);
         context.storedMessages().offlineCopies(new OfflineArchivedMessageStore(context, store, delivery));
         context.iqResponses(OfflineDelivery.PING_ID_PREFIX, delivery::answered);

@@ -81,7 +81,7 @@ public final class RosterFeature implements Feature {
                 meters,
                 changes,
                 (token, inviter) -> tokens.use(token, inviter));
-        context.presence(rules, rules::inbound);
+        context.presence(rules, AccessRule.AUTHENTICATED.costing(RequestCost.REPLICATED_WRITE), rules::inbound);
         DeletedRosterHandler ended = new DeletedRosterHandler(services, context.router(), rosters);
         context.untilClosed(services.cluster().tables().watch(RosterStore.TABLE, ended::changed));
         context.untilClosed(services.cluster().tables().watch(RosterStore.TABLE, changes::changed));

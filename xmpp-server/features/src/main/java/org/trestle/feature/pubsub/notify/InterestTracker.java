@@ -1,5 +1,7 @@
 package org.trestle.feature.pubsub.notify;
 
+import org.trestle.cluster.budget.RequestCost;
+import org.trestle.cluster.budget.AccessRule;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -89,7 +91,7 @@ public final class InterestTracker {
     }
 
     public void install() {
-        context.onAvailable(this::onAvailable);
+        context.onAvailable("PEP notifications", AccessRule.REGISTERED.costing(RequestCost.STORE), this::onAvailable);
         context.iqResponses(ID_PREFIX, this::onResult);
         context.route().filter((stanza, source) -> {
             if (source != null
