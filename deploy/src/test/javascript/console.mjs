@@ -8,7 +8,7 @@ import { logIn, PHONE } from "./console-user.mjs";
 
 const [address, pictures] = process.argv.slice(2);
 const MARKUP = "<img src=x onerror=alert(1)>";
-const PATHS = ["users", "users/import", "users/groups", "users/links", "sessions", "spaces", "rooms", "bridges", "relays", "federation", "certificates", "log"];
+const PATHS = ["users", "users/import", "users/groups", "users/links", "sessions", "spaces", "rooms", "spam", "bridges", "relays", "federation", "certificates", "log"];
 const setup = { browser: await launch(), address, pictures, problems: [] };
 const { page, dialog, button, text, row, open, finish, picture } = await logIn(setup, "admin");
 
@@ -144,6 +144,25 @@ async function rooms() {
   await dialog.getByLabel("to confirm").fill("sales");
   await finish("Delete");
   await button("Clear the search").waitFor();
+}
+
+async function spam() {
+  await request("REPORT SPAM");
+  await open("Spam");
+  await row("pills@spam.test").waitFor();
+  await button("Change").click();
+  await dialog.getByLabel("Strangers who may").selectOption("local");
+  await finish("Save");
+  await page.getByText("only if they have an account").waitFor();
+  await picture("spam");
+  await button("Details: pills@spam.test, reported by alice@trestle.test").click();
+  await dialog.getByText(MARKUP).waitFor();
+  await picture("spam-report");
+  await page.keyboard.press("Escape");
+  await button("Delete: pills@spam.test, reported by alice@trestle.test").click();
+  await finish("Delete");
+  await row("pills@").waitFor({ state: "detached" });
+  await button("Disable: bob@trestle.test, reported by alice@trestle.test").waitFor();
 }
 
 /** The route of the partner leads to a closed port of the node's own host, so that its link is down. */
@@ -436,8 +455,8 @@ async function languagesOnAPhone() {
   }
 }
 
-for (const step of [importUsers, searchUsers, addUserByKeyboard, changeUser, sessions, rooms, bridges, gateways, federation, relays, spaces, log, lostConnection,
-  certificates, liveCall, readOnlyAccount, languagesOnAPhone, charts, edgesAndAcme]) {
+for (const step of [importUsers, searchUsers, addUserByKeyboard, changeUser, sessions, rooms, spam, bridges, gateways, federation, relays, spaces, log,
+  lostConnection, certificates, liveCall, readOnlyAccount, languagesOnAPhone, charts, edgesAndAcme]) {
   try {
     const start = Date.now();
     await step();

@@ -1,13 +1,13 @@
 package org.trestle.deploy;
 
-import java.util.HexFormat;
-import java.util.Base64;
 import static org.trestle.deploy.HostileVisitor.Identity.ACCOUNT;
 import static org.trestle.deploy.HostileVisitor.Identity.ANONYMOUS;
 import static org.trestle.deploy.HostileVisitor.Identity.GUEST;
 import static org.trestle.deploy.HostileVisitor.Identity.UNAUTHENTICATED;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.function.Consumer;
 import org.trestle.deploy.HostileVisitor.Identity;

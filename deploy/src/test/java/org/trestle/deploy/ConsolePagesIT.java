@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,7 +63,7 @@ final class ConsolePagesIT {
                         checks(node, host, bob, alice.get(SESSIONS - 1)),
                         "https://" + node.address() + ":" + node.sharedPort() + "/");
                 assertEquals(
-                        "importUsers searchUsers addUserByKeyboard changeUser sessions rooms bridges gateways federation relays spaces log "
+                        "importUsers searchUsers addUserByKeyboard changeUser sessions rooms spam bridges gateways federation relays spaces log "
                                 + "lostConnection certificates liveCall readOnlyAccount languagesOnAPhone charts edgesAndAcme",
                         String.join(" ", steps),
                         bridge::toString);
@@ -114,8 +115,21 @@ final class ConsolePagesIT {
                         .close(),
                 "EXPECT DEVICE24 IS DISCONNECTED",
                 () -> assertEnded(lastDevice),
+                "REPORT SPAM",
+                () -> reportSpam(node),
                 "SEND TO A PARTNER",
                 () -> sendToPartner(node));
+    }
+
+    private static void reportSpam(NodeProcess node) throws IOException {
+        String report = "<report xmlns='urn:xmpp:reporting:1' reason='urn:xmpp:reporting:spam'><text>"
+                + MARKUP.replace("<", "&lt;") + "</text></report></item>";
+        try (RawClient alice = RawClient.tls(node, "127.0.0.1")) {
+            alice.login(TestCluster.DOMAIN, "alice", PASSWORD);
+            alice.write("<iq type='set' id='report'><block xmlns='urn:xmpp:blocking'><item jid='pills@spam.test'>"
+                    + report + "<item jid='bob@trestle.test'>" + report + "</block></iq>");
+            assertEquals("result", RawClient.attribute(alice.await("<iq [^>]*id='report'[^>]*>"), "type"));
+        }
     }
 
     /** The route leads to a port on which the node does not listen, so that the link stays down. */

@@ -1,6 +1,5 @@
 package org.trestle.deploy;
 
-import org.trestle.xmpp.session.DeviceNames;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -34,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.turn.probe.ProbeTarget;
 import org.trestle.turn.probe.RelayProbe;
 import org.trestle.turn.probe.RelayProbeResult;
+import org.trestle.xmpp.session.DeviceNames;
 
 /** Tests users and call bridges on different nodes of a healthy cluster. */
 @TestInstance(Lifecycle.PER_CLASS)
@@ -147,7 +147,8 @@ final class ConversationIT {
 
     private AdvertisedRelays.Service turnCredentials(String resource) throws Exception {
         TestClient client = closing.add(TestClient.login(cluster.node(1), "dora", "dora's password", resource));
-        return AdvertisedRelays.of(client).awaitSecured(cluster.node(1).address(), cluster.node(1).sharedPort());
+        return AdvertisedRelays.of(client)
+                .awaitSecured(cluster.node(1).address(), cluster.node(1).sharedPort());
     }
 
     private RelayedCall allocate(NodeProcess relay, AdvertisedRelays.Service credentials) throws IOException {

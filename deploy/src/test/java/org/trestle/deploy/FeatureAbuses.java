@@ -2,14 +2,14 @@ package org.trestle.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.util.List;
 import static org.trestle.deploy.BystanderFeatures.iq;
 import static org.trestle.deploy.BystanderFeatures.pubsub;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -117,7 +117,8 @@ final class FeatureAbuses {
             });
             String item = "<item><value xmlns='urn:example'>" + TEXT + "</value></item>";
             visitor.repeat(
-                    50, index -> owner.write(iq("set", service, pubsub("<publish" + node + ">" + item + "</publish>"))));
+                    50,
+                    index -> owner.write(iq("set", service, pubsub("<publish" + node + ">" + item + "</publish>"))));
         });
     }
 
@@ -142,7 +143,8 @@ final class FeatureAbuses {
                         "get",
                         service.group(1) + "." + TestCluster.DOMAIN,
                         "<query xmlns='http://jabber.org/protocol/disco#items'/>")));
-        String burst = requests.append("<active xmlns='urn:xmpp:csi:0'/>").toString().repeat(20);
+        String burst =
+                requests.append("<active xmlns='urn:xmpp:csi:0'/>").toString().repeat(20);
         visitor.repeat(10, session -> visitor.loginAsSender().write(burst));
     }
 

@@ -189,8 +189,8 @@ final class HostileClientsIT {
 
     private void formCluster() throws IOException {
         cluster = closing.add(TestCluster.onLoopback());
-        serverPort = Ports.free(
-                1, cluster.nodes().stream().map(NodeProcess::address).toList());
+        serverPort =
+                Ports.free(1, cluster.nodes().stream().map(NodeProcess::address).toList());
         for (NodeProcess node : cluster.nodes()) {
             node.java("-Xmx256m");
             // Without TLS, the visitors spend the processors on filling the nodes instead of on encryption.

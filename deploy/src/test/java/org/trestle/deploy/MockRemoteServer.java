@@ -106,8 +106,8 @@ final class MockRemoteServer implements AutoCloseable {
     }
 
     private static SSLContext tls(String domain) throws Exception {
-        Certificates.KeyAndCertificate own = Certificates.selfSigned(
-                CertificateSubject.of(List.of(domain)), Instant.now(), new SecureRandom());
+        Certificates.KeyAndCertificate own =
+                Certificates.selfSigned(CertificateSubject.of(List.of(domain)), Instant.now(), new SecureRandom());
         KeyStore store = KeyStore.getInstance("JKS");
         store.load(null, null);
         store.setKeyEntry(domain, own.key(), new char[0], new Certificate[] {own.certificate()});

@@ -11,8 +11,8 @@ const page = byId('page');
 let view = new AbortController();
 
 const TABS = [['#/', 'nav.cluster'], ['#/doctor', 'nav.doctor'], ['#/users', 'nav.users'], ['#/sessions', 'nav.sessions'], ['#/spaces', 'nav.spaces'],
-  ['#/rooms', 'nav.rooms'], ['#/bridges', 'nav.bridges'], ['#/relays', 'nav.relays'], ['#/federation', 'nav.federation'], ['#/certificates', 'nav.certificates'],
-  ['#/log', 'nav.log'], ['#/commands', 'nav.commands']];
+  ['#/rooms', 'nav.rooms'], ['#/spam', 'nav.spam'], ['#/bridges', 'nav.bridges'], ['#/relays', 'nav.relays'], ['#/federation', 'nav.federation'],
+  ['#/certificates', 'nav.certificates'], ['#/log', 'nav.log'], ['#/commands', 'nav.commands']];
 
 /** The management pages by path. Each is loaded when it is first opened. */
 const MANAGEMENT_PAGES = new Map(Object.entries({
@@ -23,6 +23,7 @@ const MANAGEMENT_PAGES = new Map(Object.entries({
   '/sessions': () => import('./manage/sessions.js'),
   '/spaces': () => import('./manage/spaces.js'),
   '/rooms': () => import('./manage/rooms.js'),
+  '/spam': () => import('./manage/spam.js'),
   '/bridges': () => import('./manage/bridges.js'),
   '/relays': () => import('./manage/relays.js'),
   '/federation': () => import('./manage/federation.js'),

@@ -24,11 +24,14 @@ import org.trestle.feature.ldap.LdapCapability;
 import org.trestle.feature.mam.ArchiveEnableDisableCommands;
 import org.trestle.feature.muc.admin.MucServiceCommands;
 import org.trestle.feature.muc.admin.RoomAdminCommands;
+import org.trestle.feature.muc.admin.RoomCreationCommands;
+import org.trestle.feature.muc.admin.RoomModerationCommands;
 import org.trestle.feature.oidc.OidcCapability;
 import org.trestle.feature.pubsub.admin.PubSubCommands;
 import org.trestle.feature.push.PushCapability;
 import org.trestle.feature.register.RegistrationCapability;
 import org.trestle.feature.roster.RosterImportCommands;
+import org.trestle.feature.spam.SpamCapability;
 import org.trestle.feature.turn.TurnCapability;
 import org.trestle.feature.upload.UploadCapability;
 import org.trestle.operations.backup.BackupCommands;
@@ -129,6 +132,11 @@ public final class Capabilities {
             commands(
                     RoomAdminCommands::definitions,
                     (node, core) -> new RoomAdminCommands(node.cluster(), core.store::storedDataOf)),
+            commands(RoomCreationCommands::definitions, (node, core) -> new RoomCreationCommands(node.cluster())),
+            commands(
+                    RoomModerationCommands::definitions,
+                    (node, core) -> new RoomModerationCommands(node.cluster(), core.services.service::rooms)),
+            capability(SpamCapability.DECLARATION, (node, core) -> SpamCapability.install(node)),
             capability(RegistrationCapability.DECLARATION, (node, core) -> RegistrationCapability.install(node)),
             capability(
                     InvitationCapability.DECLARATION,

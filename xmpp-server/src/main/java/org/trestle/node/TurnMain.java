@@ -1,6 +1,5 @@
 package org.trestle.node;
 
-import org.trestle.turn.credentials.RevokedLogins;
 import java.io.FileDescriptor;
 import java.io.PrintStream;
 import java.net.InetAddress;
@@ -46,6 +45,7 @@ import org.trestle.runtime.relay.TurnConfig;
 import org.trestle.runtime.settings.LocalTurnSettings;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.credentials.RevokedLogins;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.relay.AlternateServers;
 
@@ -204,7 +204,7 @@ public final class TurnMain {
                         new EmbeddedTurnRelay.Dependencies(
                                 turn.realmOrDefault(),
                                 () -> credentials,
-RevokedLogins.NONE,
+                                RevokedLogins.NONE,
                                 AlternateServers.NONE,
                                 new RelayEventLogger(System::currentTimeMillis),
                                 keys,

@@ -207,6 +207,7 @@ final class DialoguesTest {
             case "a call from outside" -> node.outside.call("198.51.100.7");
             case "all three nodes answer" -> node.connectThirdNodeToDns();
             case "alice has uploaded two files" -> FakeFileTransfer.addFiles(node.cluster());
+            case "three spam reports" -> node.spamReports();
             case "an OpenID provider" -> {
                 TestProvider provider = new TestProvider();
                 PROVIDERS.add(provider);

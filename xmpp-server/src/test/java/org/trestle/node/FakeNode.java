@@ -67,10 +67,12 @@ import org.trestle.feature.jitsi.admin.JitsiCommands;
 import org.trestle.feature.ldap.LdapCommands;
 import org.trestle.feature.ldap.LdapService;
 import org.trestle.feature.muc.admin.RoomAdminCommands;
+import org.trestle.feature.muc.admin.RoomModerationCommands;
 import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.store.RoomRows;
 import org.trestle.feature.oidc.OidcCapability;
 import org.trestle.feature.pubsub.admin.PubSubCommands;
+import org.trestle.feature.spam.SpamReportRows;
 import org.trestle.feature.turn.RelayRefusalCollector;
 import org.trestle.feature.turn.ReplicatedTurnCredentialStore;
 import org.trestle.feature.turn.TurnAdminOperations;
@@ -335,6 +337,13 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         RoomRows.addOccupant(tables, setup.brewery(), "jvb-2", Jid.of("jvb@auth." + domain + "/two"), "");
     }
 
+    void spamReports() {
+        SpamReportRows.add(
+                tables, "alice@example.com", "pills@spam.example", "Every day\nSUCCESS: no more", "<b>Buy now</b>");
+        SpamReportRows.add(tables, "bob@example.com", "pills@spam.example", "", "");
+        SpamReportRows.add(tables, "bob@example.com", "spam.example", "", "");
+    }
+
     /** Creates two persistent rooms, one of them with an occupant. */
     void rooms() {
         BareJid team = BareJid.of("team@conference.example.com");
@@ -452,6 +461,9 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.addCommands(
                 OperatorCommands.definitions(), new OperatorCommands(cluster(), operators, accounts, settings()));
         fakes.addCommands(RoomAdminCommands.definitions(), new RoomAdminCommands(cluster(), store::storedDataOf));
+        fakes.addCommands(
+                RoomModerationCommands.definitions(),
+                new RoomModerationCommands(cluster(), () -> new FakeRoomActions(tables)));
         fakes.add(new LdapCommands(cluster(), ldap(), settings()::domainNames));
         fakes.add(new JitsiCommands(cluster(), accounts, callBridges, settings(), turn, random));
         fakes.add(new MeetingSpaceCommands(spaces));

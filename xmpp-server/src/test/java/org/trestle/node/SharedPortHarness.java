@@ -1,6 +1,5 @@
 package org.trestle.node;
 
-import org.trestle.turn.credentials.RevokedLogins;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -51,6 +50,7 @@ import org.trestle.runtime.relay.RelayAddressPlan;
 import org.trestle.runtime.relay.TurnConfig;
 import org.trestle.runtime.relay.TurnOptions;
 import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.credentials.RevokedLogins;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.net.TurnTls;
 import org.trestle.turn.probe.ProbeLogin;
@@ -129,7 +129,7 @@ abstract class SharedPortHarness {
                         new EmbeddedTurnRelay.Dependencies(
                                 "trestle",
                                 () -> snapshot,
-RevokedLogins.NONE,
+                                RevokedLogins.NONE,
                                 AlternateServers.NONE,
                                 new RelayEventLogger(System::currentTimeMillis),
                                 turnKeys,

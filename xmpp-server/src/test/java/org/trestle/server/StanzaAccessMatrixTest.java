@@ -1,7 +1,5 @@
 package org.trestle.server;
 
-import org.trestle.cluster.budget.RequestCost;
-import java.util.stream.Collectors;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -18,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -37,6 +36,7 @@ import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.PrincipalClass;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.cluster.budget.RequestCostLimiter;
 import org.trestle.feature.jitsi.JitsiInstallation;
 import org.trestle.feature.jitsi.JitsiInstallations;
@@ -171,7 +171,8 @@ final class StanzaAccessMatrixTest {
         long before = costs.chargedUnits();
         sender.wire().send(oneWayInput(handler, sender.address()) + ping()).until(reply());
         long ping = RequestCost.MEMORY.units();
-        assertTrue(costs.chargedUnits() - before >= ping + handler.policy().cost().units());
+        assertTrue(
+                costs.chargedUnits() - before >= ping + handler.policy().cost().units());
     }
 
     /** Returns input that reaches a handler without a reply, or null if the handler answers requests. */
@@ -226,7 +227,8 @@ final class StanzaAccessMatrixTest {
                     .group();
             assertEquals(
                     handler instanceof DeclaredHandler.Subscriptions,
-                    output.matches("(?s).*<presence[^>]*type='error'.*" + RequestCostLimiter.REFUSAL + ".*</presence>.*"),
+                    output.matches(
+                            "(?s).*<presence[^>]*type='error'.*" + RequestCostLimiter.REFUSAL + ".*</presence>.*"),
                     output);
         }
         // The other server drops an error for a bare JID, so the recipient has to show that the request was refused.
@@ -234,7 +236,8 @@ final class StanzaAccessMatrixTest {
         String to = " to='stranger@" + DOMAIN + "'";
         senders.get(PrincipalClass.REMOTE)
                 .wire()
-                .send("<presence type='subscribe'" + to + "/><message type='chat'" + to + "><body>next</body></message>");
+                .send("<presence type='subscribe'" + to + "/><message type='chat'" + to
+                        + "><body>next</body></message>");
         String received = recipient.until("^.*?next").group();
         assertFalse(received.contains("subscribe"), received);
     }

@@ -128,7 +128,8 @@ public record CredentialSnapshot(
         }
         Instant expires = Instant.ofEpochSecond(now.plus(lifetime).getEpochSecond());
         Revocation last = revoked.get(name);
-        String username = new TimeLimitedUsername(expires, last == null ? 0 : last.generation(), name, login).username();
+        String username =
+                new TimeLimitedUsername(expires, last == null ? 0 : last.generation(), name, login).username();
         return new IssuedCredentials(
                 username, TimeLimitedUsername.password(newest.secret(), username), expires, newest.epoch());
     }

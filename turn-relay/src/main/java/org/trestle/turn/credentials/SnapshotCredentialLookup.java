@@ -84,7 +84,8 @@ public final class SnapshotCredentialLookup implements RelayCredentials {
 
     /** Returns the parsed username if it refers to a login, and otherwise null. */
     private static @Nullable TimeLimitedUsername withLogin(CredentialSnapshot snapshot, String username) {
-        TimeLimitedUsername parsed = snapshot.users().containsKey(username) ? null : TimeLimitedUsername.parse(username);
+        TimeLimitedUsername parsed =
+                snapshot.users().containsKey(username) ? null : TimeLimitedUsername.parse(username);
         return parsed == null || parsed.login().isEmpty() ? null : parsed;
     }
 

@@ -69,7 +69,7 @@ public record TimeLimitedUsername(Instant expiry, long generation, String name, 
     /** Returns the value of the USERNAME attribute. */
     public String username() {
         return expiry.getEpochSecond() + (generation == 0 ? "" : ";" + generation) + ":" + name
- + (login.isEmpty() ? "" : LOGIN_MARKER + login);
+                + (login.isEmpty() ? "" : LOGIN_MARKER + login);
     }
 
     /** Derives the password from {@code secret}. */

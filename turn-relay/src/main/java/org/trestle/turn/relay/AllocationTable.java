@@ -122,7 +122,9 @@ final class AllocationTable {
                 end(allocation, "its lifetime expired");
             } else if (allocation.user().expiresAtMillis() <= millis) {
                 end(allocation, "its credential has expired");
-            } else if (dependencies.credentials().hasRevokedLogin(allocation.user().username())) {
+            } else if (dependencies
+                    .credentials()
+                    .hasRevokedLogin(allocation.user().username())) {
                 end(allocation, "the login that obtained its credential was revoked");
             } else {
                 sweep(allocation, now);

@@ -1,6 +1,5 @@
 package org.trestle.edge;
 
-import org.trestle.turn.credentials.RevokedLogins;
 import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -21,6 +20,7 @@ import org.trestle.net.SniKeyManager;
 import org.trestle.runtime.relay.EmbeddedTurnRelay;
 import org.trestle.runtime.relay.RelayAddressPlan;
 import org.trestle.runtime.relay.TurnConfig;
+import org.trestle.turn.credentials.RevokedLogins;
 import org.trestle.turn.credentials.TurnRestSharedSecret;
 import org.trestle.turn.journal.RejectedRequestSummary;
 import org.trestle.turn.journal.RelayEventLogger;
@@ -62,7 +62,7 @@ final class EdgeTurnRelay implements EdgeTurnRelayOperations, AlternateServers {
                         new EmbeddedTurnRelay.Dependencies(
                                 realm == null ? TurnConfig.DEFAULT_REALM : realm,
                                 () -> policy.credentials(),
-RevokedLogins.NONE,
+                                RevokedLogins.NONE,
                                 this,
                                 journal,
                                 keys,

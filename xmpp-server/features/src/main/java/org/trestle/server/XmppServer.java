@@ -28,6 +28,8 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.feature.federation.Federation;
+import org.trestle.feature.muc.MucFeature;
+import org.trestle.feature.muc.RoomOperatorActions;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.stanza.Iq;
@@ -260,6 +262,10 @@ public final class XmppServer {
     /** Returns the server-to-server service, or null if the settings have none. */
     public @Nullable Federation federation() {
         return federation;
+    }
+
+    public RoomOperatorActions rooms() {
+        return core.features().installed(MucFeature.class).operatorActions();
     }
 
     /** Returns the handler of WebSocket and BOSH clients. */

@@ -17,6 +17,7 @@ import org.trestle.feature.ldap.LdapCapability;
 import org.trestle.feature.oidc.OidcCapability;
 import org.trestle.feature.push.PushCapability;
 import org.trestle.feature.register.RegistrationCapability;
+import org.trestle.feature.spam.SpamCapability;
 import org.trestle.feature.turn.TurnCapability;
 import org.trestle.feature.upload.UploadCapability;
 
@@ -29,6 +30,7 @@ public final class TestCapabilities {
             GatewayCapability.DECLARATION,
             DevicesCapability.declaration(PushCapability::devices),
             GroupsCapability.DECLARATION,
+            SpamCapability.DECLARATION,
             RegistrationCapability.DECLARATION,
             InvitationCapability.DECLARATION,
             ContactCapability.DECLARATION,

@@ -19,29 +19,32 @@ final class TestConsole {
 
     /** Like {@link #run(List, String)}, and answers each prompt and each request for a file with the secret. */
     static String run(List<ConsoleCommand<?>> commands, String line, String secret) throws IOException {
+        return run(commands, List.of(line.strip().split(" +")), secret);
+    }
+
+    static String run(List<ConsoleCommand<?>> commands, List<String> words, String secret) throws IOException {
         StringBuilder output = new StringBuilder();
-        new CommandDispatcher(commands)
-                .run(new CommandLineInvocation("xmpp", List.of(line.strip().split(" +"))), new Terminal() {
-                    @Override
-                    public void out(String text) {
-                        output.append(text);
-                    }
+        new CommandDispatcher(commands).run(new CommandLineInvocation("xmpp", words), new Terminal() {
+            @Override
+            public void out(String text) {
+                output.append(text);
+            }
 
-                    @Override
-                    public void err(String text) {
-                        output.append(text);
-                    }
+            @Override
+            public void err(String text) {
+                output.append(text);
+            }
 
-                    @Override
-                    public byte[] file(String name) {
-                        return secret.getBytes(StandardCharsets.UTF_8);
-                    }
+            @Override
+            public byte[] file(String name) {
+                return secret.getBytes(StandardCharsets.UTF_8);
+            }
 
-                    @Override
-                    public String secret(String prompt) {
-                        return secret;
-                    }
-                });
+            @Override
+            public String secret(String prompt) {
+                return secret;
+            }
+        });
         return output.toString();
     }
 }

@@ -1,7 +1,5 @@
 package org.trestle.xmpp.feature;
 
-import org.trestle.xmpp.session.ClientSession;
-import org.trestle.protocol.stanza.Presence;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -14,9 +12,11 @@ import org.trestle.cluster.budget.RequestCost;
 import org.trestle.cluster.budget.RequestCostLimiter;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
+import org.trestle.xmpp.session.ClientSession;
 
 /** Applies the {@link AccessRule} of a handler to the sender of a stanza, and charges the cost of a request. Thread-safe. */
 final class AccessGuard {

@@ -1,7 +1,5 @@
 package org.trestle.xmpp.feature;
 
-import org.trestle.cluster.budget.Principal;
-import java.util.function.BiPredicate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -9,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -16,6 +15,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.cluster.budget.RequestCostLimiter;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
@@ -181,7 +181,11 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
 
     /** Returns the installed feature of this class, which must exist. */
     public <F extends Feature> F installed(Class<F> type) {
-        return features.stream().filter(type::isInstance).map(type::cast).findFirst().orElseThrow();
+        return features.stream()
+                .filter(type::isInstance)
+                .map(type::cast)
+                .findFirst()
+                .orElseThrow();
     }
 
     /** Returns the limiter to which the requests for all stanza handlers are charged. */

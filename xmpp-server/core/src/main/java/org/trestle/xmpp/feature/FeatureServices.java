@@ -1,10 +1,9 @@
 package org.trestle.xmpp.feature;
 
-import org.trestle.xmpp.session.DeviceNames;
-import org.trestle.auth.accounts.CredentialRevocations;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Binding;
@@ -22,6 +21,7 @@ import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.DeviceNames;
 
 /**
  * The parts of this node that features depend on.
@@ -95,7 +95,8 @@ public record FeatureServices(
     }
 
     private LoginCredential currentCredential(Jid address) {
-        if (localSession(address) instanceof ClientSession session && session.loop().inEventLoop()) {
+        if (localSession(address) instanceof ClientSession session
+                && session.loop().inEventLoop()) {
             return session.credential();
         }
         // Other threads and nodes know only the session's device, and that the session has not been ended yet.

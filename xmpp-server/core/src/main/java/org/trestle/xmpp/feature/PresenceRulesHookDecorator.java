@@ -1,9 +1,9 @@
 package org.trestle.xmpp.feature;
 
-import org.trestle.cluster.budget.Principal;
-import java.util.function.BiPredicate;
 import java.util.List;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import org.trestle.cluster.budget.Principal;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
@@ -20,7 +20,11 @@ import org.trestle.xmpp.session.PresenceRules;
  * session sends available presence.
  */
 record PresenceRulesHookDecorator(
-        PresenceRules rules, RouteHooks hooks, StanzaRouter router, BiPredicate<Presence, Principal> admits, List<Consumer<ClientSession>> listeners)
+        PresenceRules rules,
+        RouteHooks hooks,
+        StanzaRouter router,
+        BiPredicate<Presence, Principal> admits,
+        List<Consumer<ClientSession>> listeners)
         implements PresenceRules {
 
     @Override

@@ -45,7 +45,7 @@ final class OriginatorRestrictions {
             // A message is dropped silently, because an error would tell the originator who is behind a nickname.
             return stanza instanceof Iq ? UNAVAILABLE : SILENT;
         }
-        return mayReach(originator, recipient) ? null : NOT_ALLOWED;
+        return mayReach(originator, recipient) ? hooks.applyOriginatorFilter(originator, stanza) : NOT_ALLOWED;
     }
 
     private boolean mayReach(Jid originator, Jid recipient) {

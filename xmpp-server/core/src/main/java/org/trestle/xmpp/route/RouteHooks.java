@@ -36,6 +36,14 @@ public final class RouteHooks {
         Refusal filter(Stanza stanza, @Nullable StanzaSource source);
     }
 
+    /** Decides whether a service may send a stanza on behalf of a user, whom the stanza itself may not name. */
+    @FunctionalInterface
+    public interface OriginatorFilter {
+        /** Returns null to let the stanza pass. */
+        @Nullable
+        Refusal filter(Jid originator, Stanza stanza);
+    }
+
     /** The decision to block a stanza. {@code error} is returned to its sender, or is null to drop it silently. */
     public record Refusal(@Nullable StanzaError error) {}
 
@@ -81,6 +89,7 @@ public final class RouteHooks {
 
     private @Nullable Filter filter;
     private @Nullable BiPredicate<Jid, Jid> blockLists;
+    private @Nullable OriginatorFilter originatorFilter;
     private @Nullable Stamper stamp;
     private @Nullable CarbonBuilder carbons;
     private @Nullable MessageArchiver archiver;
@@ -103,6 +112,17 @@ public final class RouteHooks {
     public void blockLists(BiPredicate<Jid, Jid> hook) {
         requireUnset(blockLists);
         blockLists = hook;
+    }
+
+    public void originatorFilter(OriginatorFilter hook) {
+        requireUnset(originatorFilter);
+        originatorFilter = hook;
+    }
+
+    @Nullable
+    Refusal applyOriginatorFilter(Jid originator, Stanza stanza) {
+        OriginatorFilter hook = originatorFilter;
+        return hook == null ? null : hook.filter(originator, stanza);
     }
 
     boolean blocks(Jid recipient, Jid sender) {

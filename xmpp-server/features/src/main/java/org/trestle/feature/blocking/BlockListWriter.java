@@ -39,6 +39,11 @@ final class BlockListWriter {
      * which limits the number of queued changes. Called on the sender's event loop.
      */
     void write(IqRequest request, UnaryOperator<BlockList> edit) {
+        write(request, edit, sender -> CompletableFuture.completedFuture(null));
+    }
+
+    /** Like {@link #write}, with a step that runs between the commit and the answer. */
+    void write(IqRequest request, UnaryOperator<BlockList> edit, Function<ClientSession, CompletionStage<?>> then) {
         ClientSession sender = sender(request);
         if (sender == null) {
             request.refuse(StanzaError.of(Condition.NOT_ALLOWED));
@@ -48,6 +53,7 @@ final class BlockListWriter {
         sender.deferAckUntil(turns.submit(
                         account,
                         () -> update(tables, change -> sender.commit(tables, change), account, edit)
+                                .thenCompose(committed -> then.apply(sender))
                                 .thenRun(request::answer)
                                 .exceptionallyCompose(failed -> {
                                     if (FailureCauses.cause(failed) instanceof StanzaErrorException refused) {

@@ -2,6 +2,8 @@ package org.trestle.feature.blocking;
 
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.AccessRule;
@@ -17,10 +19,28 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
+import org.trestle.xmpp.session.ClientSession;
 
 /** Implements XEP-0191. Each account has a replicated block list, which all nodes enforce. */
 public final class BlockingFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:blocking";
+
+    /** Handles what else a block request contains. */
+    @FunctionalInterface
+    public interface BlockListener {
+        /**
+         * Called on any thread when the addresses have been blocked. The request is answered when the result completes, with
+         * the error of a {@code StanzaErrorException} if it fails.
+         */
+        CompletionStage<?> blocked(ClientSession sender, Element block);
+    }
+
+    private BlockListener listener = (sender, block) -> CompletableFuture.completedFuture(null);
+
+    /** Sets the one listener. Must be called while the features are being installed. */
+    public void afterBlock(BlockListener installed) {
+        listener = installed;
+    }
 
     @Override
     public ImplementedSpecification info() {
@@ -88,7 +108,7 @@ public final class BlockingFeature implements Feature {
         return account == null ? BlockList.EMPTY : BlockList.of(tables.get(BlockListCache.TABLE, account.toString()));
     }
 
-    private static void block(BlockListWriter writer, IqRequest request) {
+    private void block(BlockListWriter writer, IqRequest request) {
         Set<Jid> jids = named(request);
         if (jids == null) {
             return;
@@ -97,7 +117,7 @@ public final class BlockingFeature implements Feature {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, "there is no item to block"));
             return;
         }
-        writer.write(request, list -> list.with(jids));
+        writer.write(request, list -> list.with(jids), sender -> listener.blocked(sender, request.element()));
     }
 
     private static void unblock(BlockListWriter writer, IqRequest request) {

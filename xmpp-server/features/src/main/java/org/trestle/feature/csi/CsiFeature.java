@@ -1,12 +1,12 @@
 package org.trestle.feature.csi;
 
-import org.trestle.cluster.budget.HandlerPolicy;
-import org.trestle.cluster.budget.RequestCost;
-import org.trestle.cluster.budget.AccessRule;
 import io.micrometer.core.instrument.Counter;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.HandlerPolicy;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;

@@ -57,10 +57,15 @@ import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
 public final class MucFeature implements Feature {
 
     private @Nullable Rooms rooms;
+    private @Nullable RoomOperatorActions operatorActions;
 
     /** Returns the room API for features that are installed after this one. */
     public Rooms rooms() {
         return Objects.requireNonNull(rooms, "the MUC feature must be installed first");
+    }
+
+    public RoomOperatorActions operatorActions() {
+        return Objects.requireNonNull(operatorActions, "the MUC feature must be installed first");
     }
 
     @Override
@@ -87,7 +92,7 @@ public final class MucFeature implements Feature {
                 new RoomMemoryQuotaCalculator(cluster.tables(), store, featureServices.priorities());
         RoomMemoryAccounting ledger = new RoomMemoryAccounting(cluster.tables(), store, costModel);
         RoomQuota quota = new RoomQuota(cluster, store, costModel, ledger, featureServices.registry());
-        store.limits(new RoomLimits(cluster.tables(), store, quota));
+        store.limits(new RoomLimits(cluster.tables(), store, quota, featureServices.accounts()::isAdmin));
         store.archive(new RoomArchive(featureServices, store));
         RoomLog log = new RaftRoomLog(cluster.tables(), store);
         QuotaCheckingRoomWriter writer = new QuotaCheckingRoomWriter(log, quota);
@@ -119,6 +124,7 @@ public final class MucFeature implements Feature {
                 new BanReasonStore(cluster),
                 router,
                 timers);
+        operatorActions = new LiveRoomOperatorActions(store, requests, writer, timers);
         context.serve(
                 "conference", AccessRule.AUTHENTICATED.costing(RequestCost.STORE), new ServiceDomainStanzaHandler() {
                     @Override

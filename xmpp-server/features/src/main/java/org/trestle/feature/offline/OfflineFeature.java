@@ -1,7 +1,5 @@
 package org.trestle.feature.offline;
 
-import org.trestle.cluster.budget.RequestCost;
-import org.trestle.cluster.budget.AccessRule;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
@@ -10,7 +8,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
@@ -80,7 +80,8 @@ public final class OfflineFeature implements Feature {
         OfflineDelivery delivery = new OfflineDelivery(context, store);
         context.disco("msgoffline", IqHandlerScope.SERVER);
         context.undeliverable((message, account, sender) -> storeMessage(context, store, message, account, sender));
-        context.onAvailable("offline messages", AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE), delivery::available);
+        context.onAvailable(
+                "offline messages", AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE), delivery::available);
         context.route().beforeLogDelivery(delivery::beforeLogDelivery);
         context.storedMessages().offlineCopies(new OfflineArchivedMessageStore(context, store, delivery));
         context.iqResponses(OfflineDelivery.PING_ID_PREFIX, delivery::answered);

@@ -1,6 +1,5 @@
 package org.trestle.feature.turn;
 
-import org.trestle.auth.accounts.CredentialRevocations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -10,6 +9,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.ports.ListenAddresses;
@@ -79,13 +79,14 @@ public final class RelayLauncher {
     EmbeddedTurnRelay relay(LocalTurnSettings now, String realm, AlternateServers alternates) throws ConsoleException {
         RelayAddressPlan plan = plan(now);
         RelayPortCheck.check(plan, null);
-        CredentialRevocations revocations = new CredentialRevocations(dependencies.cluster().tables());
+        CredentialRevocations revocations =
+                new CredentialRevocations(dependencies.cluster().tables());
         CompletionStage<EmbeddedTurnRelay> starting = EmbeddedTurnRelay.start(
                 plan,
                 new EmbeddedTurnRelay.Dependencies(
                         realm,
                         dependencies.tables()::credentials,
-username -> revocations.isReferenceRevoked(username.name(), username.login()),
+                        username -> revocations.isReferenceRevoked(username.name(), username.login()),
                         alternates,
                         journal,
                         identity.keys(),

@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.feature.federation.Federation;
+import org.trestle.feature.muc.RoomOperatorActions;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.operations.xmpp.XmppAdminOperations.ServiceStatus;
@@ -183,6 +184,12 @@ public final class XmppService {
     public @Nullable Federation federation() {
         XmppServer running = server;
         return running == null ? null : running.federation();
+    }
+
+    /** Returns the operator's access to the rooms, or null if XMPP is not running. */
+    public @Nullable RoomOperatorActions rooms() {
+        XmppServer running = server;
+        return running == null ? null : running.rooms();
     }
 
     /** Returns the connections on this node. */

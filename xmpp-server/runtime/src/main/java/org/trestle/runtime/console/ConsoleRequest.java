@@ -2,6 +2,7 @@ package org.trestle.runtime.console;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.runtime.shell.ConsoleException;
@@ -39,6 +40,15 @@ public record ConsoleRequest(List<String> arguments, Map<String, String> options
 
     public boolean has(String option) {
         return options.containsKey(option);
+    }
+
+    /** Returns the value of an option that is on or off, and that was given. */
+    public boolean isOn(String option) throws ConsoleException {
+        return switch (String.valueOf(option(option)).toLowerCase(Locale.ROOT)) {
+            case "on", "true", "yes", "enable" -> true;
+            case "off", "false", "no", "disable" -> false;
+            default -> throw new ConsoleException(option + " must be on or off; nothing was changed");
+        };
     }
 
     public @Nullable String option(String option) {

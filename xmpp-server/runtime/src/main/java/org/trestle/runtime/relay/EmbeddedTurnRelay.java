@@ -1,6 +1,5 @@
 package org.trestle.runtime.relay;
 
-import org.trestle.turn.credentials.RevokedLogins;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.Channel;
@@ -20,6 +19,7 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLException;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.credentials.RevokedLogins;
 import org.trestle.turn.credentials.SnapshotCredentialLookup;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.journal.RelayUsage;
@@ -105,7 +105,10 @@ public final class EmbeddedTurnRelay {
         PortPool ports =
                 new PortPool(config.relayPorts().first(), config.relayPorts().last(), new SecureRandom());
         SnapshotCredentialLookup credentials = new SnapshotCredentialLookup(
-                dependencies.credentialSnapshot(), dependencies.revokedLogins(), dependencies.realm(), RelayClock.SYSTEM::epochMillis);
+                dependencies.credentialSnapshot(),
+                dependencies.revokedLogins(),
+                dependencies.realm(),
+                RelayClock.SYSTEM::epochMillis);
         NonceSecret nonces = new NonceSecret(new SecureRandom(), RelayClock.SYSTEM.nanos());
         RelaySettings settings = RelaySettingsFactory.settings(plan, dependencies.realm());
         ByteBufAllocator allocator = PooledByteBufAllocator.DEFAULT;

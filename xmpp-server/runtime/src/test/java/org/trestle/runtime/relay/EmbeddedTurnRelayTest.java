@@ -1,6 +1,5 @@
 package org.trestle.runtime.relay;
 
-import org.trestle.turn.credentials.RevokedLogins;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -29,6 +28,7 @@ import org.trestle.runtime.pki.SelfSignedIdentityStore;
 import org.trestle.runtime.settings.LocalTurnSettings;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.credentials.RevokedLogins;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.journal.RelayUsage;
 import org.trestle.turn.probe.ProbeLogin;
@@ -87,7 +87,7 @@ final class EmbeddedTurnRelayTest {
                         new EmbeddedTurnRelay.Dependencies(
                                 "trestle",
                                 () -> snapshot,
-RevokedLogins.NONE,
+                                RevokedLogins.NONE,
                                 AlternateServers.NONE,
                                 journal,
                                 keys,

@@ -1,6 +1,5 @@
 package org.trestle.runtime.relay;
 
-import org.trestle.turn.credentials.RevokedLogins;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -17,6 +16,7 @@ import org.trestle.runtime.config.ConfigFile;
 import org.trestle.runtime.pki.SelfSignedIdentityStore;
 import org.trestle.runtime.settings.LocalTurnSettings;
 import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.credentials.RevokedLogins;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.relay.AlternateServers;
 
@@ -49,7 +49,7 @@ public final class LoopbackRelay implements AutoCloseable {
                         new EmbeddedTurnRelay.Dependencies(
                                 "trestle",
                                 () -> snapshot,
-RevokedLogins.NONE,
+                                RevokedLogins.NONE,
                                 AlternateServers.NONE,
                                 new RelayEventLogger(System::currentTimeMillis),
                                 keys,

@@ -1,6 +1,5 @@
 package org.trestle.runtime.relay;
 
-import org.trestle.turn.credentials.RevokedLogins;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -29,6 +28,7 @@ import org.trestle.runtime.config.ConfigFile;
 import org.trestle.runtime.pki.SelfSignedIdentityStore;
 import org.trestle.runtime.settings.LocalTurnSettings;
 import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.credentials.RevokedLogins;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.net.NetCounters;
 import org.trestle.turn.relay.AlternateServers;
@@ -78,7 +78,7 @@ final class RelayClientsTest {
                         new EmbeddedTurnRelay.Dependencies(
                                 "trestle",
                                 () -> CredentialSnapshot.of(config.users()),
-RevokedLogins.NONE,
+                                RevokedLogins.NONE,
                                 AlternateServers.NONE,
                                 new RelayEventLogger(System::currentTimeMillis),
                                 keys,

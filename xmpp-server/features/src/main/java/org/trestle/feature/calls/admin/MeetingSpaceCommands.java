@@ -290,14 +290,14 @@ public final class MeetingSpaceCommands implements Subsystem {
             changes.put(GuestPolicy.URL, IdnConverter.url(orEmpty(url)));
         }
         if (request.has("--call-ids")) {
-            changes.put(GuestPolicy.ID_ENTRY_MODE, isOn(request, "--call-ids") ? "secure" : "disabled");
+            changes.put(GuestPolicy.ID_ENTRY_MODE, request.isOn("--call-ids") ? "secure" : "disabled");
             changes.put(GuestPolicy.RESOLVE_CALL_IDS, "true");
         }
         if (request.has("--links")) {
-            changes.put(GuestPolicy.ALLOW_WEBLINK_ACCESS, String.valueOf(isOn(request, "--links")));
+            changes.put(GuestPolicy.ALLOW_WEBLINK_ACCESS, String.valueOf(request.isOn("--links")));
         }
         if (request.has("--sign-in")) {
-            changes.put(GuestPolicy.SHOW_SIGN_IN, String.valueOf(isOn(request, "--sign-in")));
+            changes.put(GuestPolicy.SHOW_SIGN_IN, String.valueOf(request.isOn("--sign-in")));
         }
         Integer quota = spacesPerUser(request);
         if (changes.isEmpty() && quota == null) {
@@ -337,10 +337,10 @@ public final class MeetingSpaceCommands implements Subsystem {
                             : new GroupStore(services.cluster()).require(group).id());
         }
         if (request.has("--guests")) {
-            values.put(MeetingSpaceField.NON_MEMBER_ACCESS, String.valueOf(isOn(request, "--guests")));
+            values.put(MeetingSpaceField.NON_MEMBER_ACCESS, String.valueOf(request.isOn("--guests")));
         }
         if (request.has("--waiting-room")) {
-            boolean on = isOn(request, "--waiting-room");
+            boolean on = request.isOn("--waiting-room");
             if (on) {
                 services.requireUpgradedCluster("a waiting room");
             }
@@ -351,14 +351,6 @@ public final class MeetingSpaceCommands implements Subsystem {
 
     private static String orEmpty(String value) {
         return value.equalsIgnoreCase("none") ? "" : value;
-    }
-
-    private static boolean isOn(ConsoleRequest request, String option) throws ConsoleException {
-        return switch (String.valueOf(request.option(option)).toLowerCase(Locale.ROOT)) {
-            case "on", "true", "yes", "enable" -> true;
-            case "off", "false", "no", "disable" -> false;
-            default -> throw new ConsoleException(option + " must be on or off; nothing was changed");
-        };
     }
 
     private SpaceView view(MeetingSpace space, boolean secrets) {

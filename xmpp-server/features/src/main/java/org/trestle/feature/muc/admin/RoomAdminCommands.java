@@ -232,7 +232,7 @@ public final class RoomAdminCommands {
                                 + "; existing rooms are kept");
     }
 
-    private static BareJid room(ConsoleRequest request) throws ConsoleException {
+    static BareJid room(ConsoleRequest request) throws ConsoleException {
         return bareJid(request.argument(0), "a room, such as team@conference.example.com");
     }
 
@@ -243,7 +243,7 @@ public final class RoomAdminCommands {
         throw new ConsoleException("\"" + text + "\" is not the address of " + expected);
     }
 
-    private static ConsoleException missing(BareJid room) {
+    static ConsoleException missing(BareJid room) {
         return new ConsoleException(
                 ErrorCategory.MISSING, "there is no room " + room + "; \"xmpp room list\" shows the rooms");
     }

@@ -66,6 +66,24 @@ public record RoomConfig(
                 historyLength);
     }
 
+    /** Returns this configuration with {@link #persistent} turned off. */
+    public RoomConfig temporary() {
+        return new RoomConfig(
+                name,
+                description,
+                language,
+                false,
+                listed,
+                membersOnly,
+                moderated,
+                nonAnonymous,
+                allowInvites,
+                allowSubjectChange,
+                password,
+                maxOccupants,
+                historyLength);
+    }
+
     public void write(DataOutputStream out) throws IOException {
         out.writeUTF(name);
         out.writeUTF(description);

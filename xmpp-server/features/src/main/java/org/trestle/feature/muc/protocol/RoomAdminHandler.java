@@ -194,6 +194,14 @@ final class RoomAdminHandler {
         return change == null ? edit.change.build() : change;
     }
 
+    /** Changes an affiliation for an operator, who has an owner's rights. Returns null if nothing changes. */
+    @Nullable
+    Change affiliate(LiveRoom live, Jid target, Affiliation to, String reason) throws RoomException {
+        Edit edit = new Edit(live, RoomPresenceHandler.room(live), "");
+        edit.affiliate(Affiliation.OWNER, target.bare().toString(), to, reason);
+        return edit.change();
+    }
+
     /** Applies a new configuration to the current occupants. */
     void apply(Change.Builder change, LiveRoom live, Room before, Room now, List<RoomEvent> events) {
         events.addAll(notices.announcements(live, before, now));

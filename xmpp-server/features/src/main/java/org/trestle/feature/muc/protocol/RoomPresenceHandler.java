@@ -26,6 +26,7 @@ import org.trestle.feature.muc.model.RoomPrivacySettings;
 import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.feature.muc.store.BatchedRoomDeleter;
 import org.trestle.feature.muc.store.ReservedNicknames;
+import org.trestle.feature.muc.store.RoomCreationSettings;
 import org.trestle.feature.muc.store.RoomLimits;
 import org.trestle.feature.muc.store.RoomMemoryQuotaCalculator;
 import org.trestle.feature.muc.store.RoomStore;
@@ -110,7 +111,7 @@ public final class RoomPresenceHandler {
                     ? withRuleAffiliation(rules, live, newRoom(from, false, RoomConfig.MEETING, last), from)
                     // A client that omits the MUC element gets an unlocked room with the default configuration
                     // (XEP-0045 10.1.2).
-                    : newRoom(from, x != null, RoomConfig.DEFAULT, last);
+                    : newRoomWithDefaults(live, from, x != null, last);
             String subject = rules.subject(live.address());
             if (subject != null) {
                 room = room.with(new Room.Subject("", subject(subject), now));
@@ -197,6 +198,15 @@ public final class RoomPresenceHandler {
                 HexFormat.of().formatHex(salt),
                 null,
                 last == null ? Change.ABSENT : last.version());
+    }
+
+    private Room newRoomWithDefaults(LiveRoom live, Jid owner, boolean locked, @Nullable Room last)
+            throws RoomException {
+        RoomCreationSettings.Defaults defaults = store.limits().admitCreation(live, owner);
+        RoomConfig config = defaults.config();
+        // Anonymous users and guests may store nothing that outlives their session.
+        return newRoom(owner, locked, store.limits().isTemporary(owner) ? config.temporary() : config, last)
+                .withArchive(defaults.archived());
     }
 
     /** Refuses a user who may not join (XEP-0045 7.2.5 to 7.2.11). */
@@ -296,8 +306,9 @@ public final class RoomPresenceHandler {
         Room room = live.room();
         Change.Builder change = Change.of();
         boolean nicknameRetained = remove(change, live, gone);
+        // A room that is persistent by default is not kept if its owner has left without configuring it.
         if (room != null
-                && !room.config().persistent()
+                && (!room.config().persistent() || room.locked())
                 && live.occupants().size() == 1
                 && !store.rules(live).keepsEmptyRoom(live.address())) {
             store.delete(change, live, room);

@@ -9,9 +9,11 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.time.Timers;
 import org.trestle.feature.muc.commit.JoinScheduler;
 import org.trestle.feature.muc.commit.RoomCommitter;
+import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.MucElements;
 import org.trestle.feature.muc.model.Occupant;
@@ -63,6 +65,7 @@ public final class RoomStanzaDispatcher {
     private final RoomPresenceHandler presenceHandler;
     private final RoomMessageHandler messageHandler;
     private final RoomFormDispatcher forms;
+    private final RoomAdminHandler adminHandler;
     private final RoomIqHandler queries;
     private final StanzaRouter router;
     private final Timers timers;
@@ -79,7 +82,7 @@ public final class RoomStanzaDispatcher {
             StanzaRouter router,
             Timers timers) {
         InviteAndAffiliationMessages notices = new InviteAndAffiliationMessages(store, extensions);
-        RoomAdminHandler adminHandler = new RoomAdminHandler(store, notices, names, banReasons);
+        this.adminHandler = new RoomAdminHandler(store, notices, names, banReasons);
         RoomOwnerHandler ownerHandler = new RoomOwnerHandler(store, notices, presenceHandler, adminHandler);
         RoomRegistrationHandler registration = new RoomRegistrationHandler(store, names, adminHandler);
         this.store = store;
@@ -93,6 +96,11 @@ public final class RoomStanzaDispatcher {
                 store, extensions, committer, adminHandler, ownerHandler, names, registration, router);
         this.router = router;
         this.timers = timers;
+    }
+
+    /** Returns the change with which an operator sets an affiliation, or null if nothing changes. */
+    public @Nullable Change affiliate(LiveRoom live, Jid user, Affiliation to, String reason) throws RoomException {
+        return adminHandler.affiliate(live, user, to, reason);
     }
 
     static Jid from(Stanza stanza) {

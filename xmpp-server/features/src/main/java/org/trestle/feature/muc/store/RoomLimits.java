@@ -1,6 +1,7 @@
 package org.trestle.feature.muc.store;
 
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.LiveRoom;
@@ -43,8 +44,11 @@ public final class RoomLimits {
     private final Tables tables;
     private final RoomStore store;
     private final RoomQuota quota;
+    private final Predicate<String> isAdmin;
 
-    public RoomLimits(Tables tables, RoomStore store, RoomQuota quota) {
+    /** @param isAdmin tests whether a bare JID is an administrator of the server */
+    public RoomLimits(Tables tables, RoomStore store, RoomQuota quota, Predicate<String> isAdmin) {
+        this.isAdmin = isAdmin;
         this.tables = tables;
         this.store = store;
         this.quota = quota;
@@ -61,6 +65,27 @@ public final class RoomLimits {
     /** Returns whether a JID belongs to an anonymous user or a guest. */
     public boolean isTemporary(Jid user) {
         return quota.isTemporary(user);
+    }
+
+    /** Refuses a user who may not create a room, and otherwise returns the settings that the room starts with. */
+    public RoomCreationSettings.Defaults admitCreation(LiveRoom live, Jid user) throws RoomException {
+        if (store.hasRules(live.address().domain()) || quota.isReserved(live, user)) {
+            return RoomCreationSettings.Defaults.BUILT_IN;
+        }
+        switch (RoomCreationSettings.creators(tables)) {
+            case EVERYONE -> {}
+            case ACCOUNTS -> requireAccount(user, "create rooms here");
+            case ADMINS ->
+                RoomException.when(
+                        !isAdmin.test(user.bare().toString()),
+                        Condition.NOT_ALLOWED,
+                        "only administrators may create rooms here");
+        }
+        RoomCreationSettings.Defaults defaults = RoomCreationSettings.defaults(tables);
+        if (defaults.persistent() && !isTemporary(user)) {
+            checkPersistentRooms(live, user);
+        }
+        return defaults;
     }
 
     /** Refuses a session that is in too many rooms, or whose user has created too many. */

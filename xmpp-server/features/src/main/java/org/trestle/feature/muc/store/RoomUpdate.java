@@ -23,7 +23,6 @@ import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.ReplicatedRoomEventBatch;
 import org.trestle.feature.muc.model.Role;
 import org.trestle.feature.muc.model.Room;
-import org.trestle.feature.muc.model.RoomConfig;
 import org.trestle.feature.muc.model.RoomEvent;
 import org.trestle.feature.muc.model.RoomEvent.Reason;
 import org.trestle.feature.muc.model.RoomEventSourceStanza;
@@ -77,21 +76,7 @@ public final class RoomUpdate {
 
     /** Returns the same room with {@code persistent} turned off. */
     public static Room temporary(Room room) {
-        RoomConfig was = room.config();
-        return room.with(new RoomConfig(
-                was.name(),
-                was.description(),
-                was.language(),
-                false,
-                was.listed(),
-                was.membersOnly(),
-                was.moderated(),
-                was.nonAnonymous(),
-                was.allowInvites(),
-                was.allowSubjectChange(),
-                was.password(),
-                was.maxOccupants(),
-                was.historyLength()));
+        return room.with(room.config().temporary());
     }
 
     /** What one log entry has done: the room before the edit, and the sessions whose occupants it has updated. */

@@ -1,7 +1,5 @@
 package org.trestle.feature.pubsub.notify;
 
-import org.trestle.cluster.budget.RequestCost;
-import org.trestle.cluster.budget.AccessRule;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -10,8 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.BoundedMap;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.feature.pubsub.model.NotificationInterests;
 import org.trestle.feature.pubsub.store.PubSubScheduler;
 import org.trestle.feature.pubsub.store.PubSubStore;

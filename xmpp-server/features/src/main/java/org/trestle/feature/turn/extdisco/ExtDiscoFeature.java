@@ -1,8 +1,7 @@
 package org.trestle.feature.turn.extdisco;
 
-import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Logins;
-import java.util.Objects;
 import java.util.List;
+import java.util.Objects;
 import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.RequestCost;
 import org.trestle.protocol.jid.Jid;
@@ -11,6 +10,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Logins;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Service;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -100,7 +100,8 @@ public final class ExtDiscoFeature implements Feature {
         return context.components().get().contains(from.domain());
     }
 
-    private static void list(ExtDiscoServiceProvider services, ServiceUpdatePusher push, IqRequest request, Logins logins) {
+    private static void list(
+            ExtDiscoServiceProvider services, ServiceUpdatePusher push, IqRequest request, Logins logins) {
         String type = request.element().attribute("type");
         Element.Builder list = Element.of("services", NAMESPACE).attribute("type", type);
         for (Service service : services.services()) {

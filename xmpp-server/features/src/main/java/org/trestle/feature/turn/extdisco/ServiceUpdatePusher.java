@@ -164,7 +164,8 @@ final class ServiceUpdatePusher {
     }
 
     private void push(Subscriber subscribe, Changes changes) {
-        var logins = services.logins(subscribe.requester().bare().toString(), context.services().loginReference(subscribe.requester()));
+        var logins = services.logins(
+                subscribe.requester().bare().toString(), context.services().loginReference(subscribe.requester()));
         List<Element> elements = new ArrayList<>();
         describe(elements, subscribe, changes.added(), logins, "add");
         describe(elements, subscribe, changes.modified(), logins, "modify");

@@ -1,0 +1,16 @@
+package org.trestle.feature.muc;
+
+import java.util.concurrent.CompletionStage;
+import org.trestle.feature.muc.model.Affiliation;
+import org.trestle.feature.muc.model.RoomException;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+
+/** What an operator does in a room. Each stage fails with a {@link RoomException} if the room refuses. Thread-safe. */
+public interface RoomOperatorActions {
+    /** Changes an affiliation, removes or updates the affected occupants, and notifies the others. */
+    CompletionStage<?> affiliate(BareJid room, Jid user, Affiliation affiliation, String reason);
+
+    /** Sends a message from the room's own address. */
+    CompletionStage<?> send(BareJid room, String text);
+}

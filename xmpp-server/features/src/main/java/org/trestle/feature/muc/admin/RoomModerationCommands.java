@@ -1,0 +1,126 @@
+package org.trestle.feature.muc.admin;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.feature.muc.RoomOperatorActions;
+import org.trestle.feature.muc.model.Affiliation;
+import org.trestle.feature.muc.model.RoomException;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.Confirmation;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.shell.ConsoleException;
+
+/** The {@code xmpp room} commands that act in a room: they change affiliations and send messages. */
+public final class RoomModerationCommands {
+    private static final int MAX_REASON_CHARS = 1_000;
+    private static final int MAX_MESSAGE_CHARS = 10_000;
+
+    private final Cluster cluster;
+    private final Supplier<@Nullable RoomOperatorActions> rooms;
+
+    /** @param rooms supplies null while XMPP is not running on this node */
+    public RoomModerationCommands(Cluster cluster, Supplier<@Nullable RoomOperatorActions> rooms) {
+        this.cluster = cluster;
+        this.rooms = rooms;
+    }
+
+    public static List<CommandDefinition<RoomModerationCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.change(
+                        "xmpp room affiliate",
+                        "<room> <jid> <affiliation> [--reason TEXT]",
+                        "makes a user an owner, admin, member or outcast of a room, or none of these; a domain can be an outcast",
+                        RoomModerationCommands::affiliate),
+                CommandDefinition.change(
+                        "xmpp room send",
+                        "<room> <text>",
+                        "sends a message from the room itself to its occupants, its history and its archive",
+                        RoomModerationCommands::send));
+    }
+
+    private Confirmation affiliate(ConsoleRequest request) throws ConsoleException {
+        BareJid room = RoomAdminCommands.room(request);
+        Jid user = Jid.parse(request.argument(1));
+        Affiliation affiliation = Affiliation.of(request.argument(2).toLowerCase(Locale.ROOT));
+        if (affiliation == null) {
+            throw new ConsoleException("\"" + request.argument(2)
+                    + "\" is not one of owner, admin, member, outcast and none; nothing was changed");
+        }
+        if (user == null
+                || user.resource() != null
+                || (user.local() == null && affiliation.atLeast(Affiliation.MEMBER))) {
+            throw new ConsoleException("\"" + request.argument(1)
+                    + "\" is not the address of a user, such as alice@example.com; nothing was changed");
+        }
+        String reason = text("--reason", Objects.requireNonNullElse(request.option("--reason"), ""), MAX_REASON_CHARS);
+        await(room, actions().affiliate(room, user, affiliation, reason));
+        return Confirmation.of("the affiliation of " + user + " with " + room + " is " + affiliation.value());
+    }
+
+    private Confirmation send(ConsoleRequest request) throws ConsoleException {
+        BareJid room = RoomAdminCommands.room(request);
+        String text = text("the message", request.argument(1), MAX_MESSAGE_CHARS);
+        if (text.isBlank()) {
+            throw new ConsoleException("the message is empty; nothing was sent");
+        }
+        await(room, actions().send(room, text));
+        return Confirmation.of("the message was sent to " + room);
+    }
+
+    /** Refuses text that is too long, or that XML cannot carry (XML 1.0 section 2.2). */
+    private static String text(String subject, String text, int maxChars) throws ConsoleException {
+        if (text.length() > maxChars) {
+            throw new ConsoleException(subject + " may have at most " + maxChars + " characters");
+        }
+        if (text.codePoints()
+                .anyMatch(each -> (each < ' ' && "\t\n\r".indexOf(each) < 0)
+                        || Character.getType(each) == Character.SURROGATE
+                        || each == 0xfffe
+                        || each == 0xffff)) {
+            throw new ConsoleException(subject + " contains a control character; remove it");
+        }
+        return text;
+    }
+
+    private RoomOperatorActions actions() throws ConsoleException {
+        RoomOperatorActions running = rooms.get();
+        if (running == null) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT, "XMPP is not running on this node; use another node, or \"xmpp enable\"");
+        }
+        Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
+        return running;
+    }
+
+    private void await(BareJid room, CompletionStage<?> action) throws ConsoleException {
+        Await.appliedEverywhere(
+                cluster,
+                action.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        FailureCauses.cause(failure) instanceof RoomException refused
+                                ? refusal(room, refused)
+                                : failure)));
+    }
+
+    private static ConsoleException refusal(BareJid room, RoomException refused) {
+        return switch (refused.error().condition()) {
+            case ITEM_NOT_FOUND -> RoomAdminCommands.missing(room);
+            case RESOURCE_CONSTRAINT ->
+                new ConsoleException(
+                        ErrorCategory.BUSY, room + ": " + refused.error().text());
+            default ->
+                new ConsoleException(
+                        ErrorCategory.CONFLICT, room + ": " + refused.error().text());
+        };
+    }
+}
