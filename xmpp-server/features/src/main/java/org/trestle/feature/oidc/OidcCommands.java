@@ -16,6 +16,7 @@ import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.IdnConverter;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
@@ -227,7 +228,7 @@ final class OidcCommands implements Subsystem {
             if (value != null && (value.isBlank() || value.equalsIgnoreCase("none"))) {
                 values.remove(option);
             } else if (value != null && !option.isFromFile()) {
-                values.put(option, value.strip());
+                values.put(option, option == OidcOption.ISSUER ? IdnConverter.url(value.strip()) : value.strip());
             }
         }
         String authorities = CaFileOption.read(request, OidcOption.CA_FILE.flag());
