@@ -46,17 +46,19 @@ public final class PeerTransportNodeBus implements NodeBus {
     private static final String SUBJECT = "bus";
     private static final String ACK_SUBJECT = "bus-taken";
     private static final Duration DRAIN_CHECK_INTERVAL = Duration.ofMillis(5);
+    /** How long this node reads the remaining input from a lost node. */
+    private static final long MAX_DRAIN_NANOS = Duration.ofSeconds(1).toNanos();
+
     /**
-     * The maximum number of times that this node checks whether it has read all remaining input from a lost node. The
-     * checks normally take one second in total. Counting checks instead of time extends the wait if this host is paused
-     * and cannot read.
+     * The most that the time between two checks counts towards {@link #MAX_DRAIN_NANOS}. That extends the wait if this
+     * host is paused and cannot read, but not if its event loops are merely busy.
      */
-    private static final int MAX_DRAIN_CHECKS = 200;
+    private static final long MAX_DRAIN_STEP_NANOS = Duration.ofMillis(50).toNanos();
 
     /**
      * The minimum number of times that this node checks for remaining input from a lost node whose connections are
      * still open. After that, it stops waiting if the lost node has been silent for a second. Such a node is
-     * unreachable, so running all {@link #MAX_DRAIN_CHECKS} checks would gain nothing.
+     * unreachable, so waiting for {@link #MAX_DRAIN_NANOS} would gain nothing.
      */
     private static final int MIN_DRAIN_CHECKS = 20;
 
@@ -276,16 +278,16 @@ public final class PeerTransportNodeBus implements NodeBus {
 
     @Override
     public void whenDrained(NodeId node, Runnable task) {
-        awaitSilence(node, MAX_DRAIN_CHECKS, task);
+        awaitSilence(node, 0, 0, task);
     }
 
-    private void awaitSilence(NodeId node, int checks, Runnable task) {
-        boolean isCutOff = MAX_DRAIN_CHECKS - checks >= MIN_DRAIN_CHECKS
-                && nanos() - transport.lastHeard(node) > MAX_DRAIN_CHECKS * DRAIN_CHECK_INTERVAL.toNanos();
-        if (!transport.hasInboundLink(node) || isCutOff || checks == 0) {
+    private void awaitSilence(NodeId node, int checks, long waitedNanos, Runnable task) {
+        long now = nanos();
+        boolean isCutOff = checks >= MIN_DRAIN_CHECKS && now - transport.lastHeard(node) > MAX_DRAIN_NANOS;
+        if (!transport.hasInboundLink(node) || isCutOff || waitedNanos >= MAX_DRAIN_NANOS) {
             task.run();
         } else {
-            after(DRAIN_CHECK_INTERVAL, () -> awaitSilence(node, checks - 1, task));
+            after(DRAIN_CHECK_INTERVAL, () -> awaitSilence(node, checks + 1, waitedNanos + Math.min(nanos() - now, MAX_DRAIN_STEP_NANOS), task));
         }
     }
 
