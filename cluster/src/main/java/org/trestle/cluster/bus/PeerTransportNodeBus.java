@@ -287,7 +287,10 @@ public final class PeerTransportNodeBus implements NodeBus {
         if (!transport.hasInboundLink(node) || isCutOff || waitedNanos >= MAX_DRAIN_NANOS) {
             task.run();
         } else {
-            after(DRAIN_CHECK_INTERVAL, () -> awaitSilence(node, checks + 1, waitedNanos + Math.min(nanos() - now, MAX_DRAIN_STEP_NANOS), task));
+            after(
+                    DRAIN_CHECK_INTERVAL,
+                    () -> awaitSilence(
+                            node, checks + 1, waitedNanos + Math.min(nanos() - now, MAX_DRAIN_STEP_NANOS), task));
         }
     }
 

@@ -29,6 +29,7 @@ import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.MessageStorageHooks;
 import org.trestle.xmpp.route.RouteHooks;
@@ -131,6 +132,9 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
     /** The number of pauses in effect for each account; see {@link #pauseAccount}. */
     private final Map<String, Integer> pauses = new ConcurrentHashMap<>();
 
+    /** The sessions whose delivery waits for archived messages that are queued for them. */
+    private final Set<String> behindLog = ConcurrentHashMap.newKeySet();
+
     private final AtomicLong pings = new AtomicLong();
     private final Counter delivered;
 
@@ -177,6 +181,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
 
     @Override
     public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
+        behindLog.remove(binding.session());
         SessionDelivery last = deliveries.remove(binding.session());
         if (last != null && !last.sent.isEmpty() && last.session.stream().endedByPeer()) {
             store.remove(last.sent).whenComplete((outcome, failed) -> check(binding.account()));
@@ -187,8 +192,20 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
 
     /** Starts a delivery to the session if it is available and its priority allows it. Runs on its event loop. */
     void available(ClientSession session) {
-        if (session.presence() != null) {
+        if (session.presence() == null) {
+            return;
+        }
+        RecipientDeliverySequencer order = session.congestion().queued();
+        if (!order.isBehindLog(order.position())) {
             start(session, ALL_VERSIONS);
+            return;
+        }
+        // An archived message that is queued for the session may be older than some of the offline messages.
+        if (!store.isEmpty(session.address().bareJid().toString()) && behindLog.add(session.id())) {
+            order.deliver(order.position(), () -> {
+                behindLog.remove(session.id());
+                start(session, ALL_VERSIONS);
+            });
         }
     }
 
@@ -202,7 +219,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
      * @param index the log index of that message; offline messages of later entries must not overtake it
      */
     void beforeLogDelivery(ClientSession session, long index) {
-        if (session.presence() == null && !session.isRestoring()) {
+        if ((session.presence() == null || behindLog.contains(session.id())) && !session.isRestoring()) {
             start(session, index);
         }
     }
