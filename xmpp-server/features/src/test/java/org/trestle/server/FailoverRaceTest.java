@@ -86,6 +86,17 @@ final class FailoverRaceTest extends ArchiveFixture {
     }
 
     @Test
+    void aMessageThatTheReplacedSessionsNodeForwardsHasADelayStamp() throws Exception {
+        cluster.node(1).jammed(true);
+        sendDirectly(alice, "forwarded");
+        cluster.settle();
+        Peer next = cluster.node(2).client("bob", "b");
+        cluster.settle();
+        cluster.node(1).jammed(false);
+        assertNotNull(next.expectMessage("forwarded").child("delay", "urn:xmpp:delay"));
+    }
+
+    @Test
     void theStandbyKeepsAMessageThatItAppliesBeforeTheFirstSnapshot() throws Exception {
         cluster.log().lag(cluster.node(1).id, true);
         alice.chat(bob.jid, "early");

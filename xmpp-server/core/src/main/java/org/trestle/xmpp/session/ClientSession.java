@@ -286,6 +286,11 @@ public final class ClientSession extends Endpoint {
         return guard != null && guard.isOvertaken(stanza, hops);
     }
 
+    /** Returns whether stanzas may still be in flight to a session that this one has replaced. Runs on the event loop. */
+    public boolean hasJustReplacedAnother() {
+        return rebindGuard != null;
+    }
+
     /** Returns whether a numbered stanza for the replaced session arrives after a later one. Runs on the event loop. */
     public boolean isResentLate(String sequenceId, int number) {
         RebindOrderGuard guard = rebindGuard;
