@@ -12,6 +12,7 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -34,6 +35,7 @@ import org.trestle.cluster.liveness.MemberEpochView;
 import org.trestle.cluster.sim.SimNetwork;
 import org.trestle.cluster.sim.SimProcess;
 import org.trestle.cluster.sim.SimTimers;
+import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /** Tests the bus on a lossy network, with simulated time. */
@@ -137,6 +139,43 @@ final class PeerTransportNodeBusTest {
             each.bus.close(new UnacknowledgedFrameStore(directory), task -> {});
         }
         pass(100);
+    }
+
+    @Test
+    void busyEventLoopsDoNotStretchTheWaitForTheFramesOfALostNode() {
+        Timers busy = new Timers() {
+            @Override
+            public long nanos() {
+                return timers.nanos();
+            }
+
+            @Override
+            public Instant now() {
+                return timers.now();
+            }
+
+            @Override
+            public Timer after(Duration delay, Runnable task) {
+                return timers.after(delay.plusMillis(30), task);
+            }
+        };
+        // The lost node has restarted, so it is connected and never silent.
+        PeerTransport transport = (PeerTransport) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {PeerTransport.class},
+                (proxy, method, arguments) -> switch (method.getName()) {
+                    case "hasInboundLink" -> true;
+                    case "lastHeard" -> timers.nanos();
+                    default -> null;
+                });
+        CompletableFuture<Void> drained = new CompletableFuture<>();
+        new PeerTransportNodeBus(transport, members, () -> 1, () -> 7, busy, 1 << 20, new SimpleMeterRegistry())
+                .whenDrained(B, () -> drained.complete(null));
+
+        pass(900);
+        assertFalse(drained.isDone());
+        pass(200);
+        assertTrue(drained.isDone());
     }
 
     @Test

@@ -216,8 +216,11 @@ public final class StanzaDispatcher {
             skipped(endpoint, envelope);
             return;
         }
-        if (envelope.sequenceNumber() != 0 && endpoint instanceof ClientSession session && session.hasJustReplacedAnother()) {
-            // Treat a late stanza as if this node had rerouted it from the previous session. A message that the previous
+        if (envelope.sequenceNumber() != 0
+                && endpoint instanceof ClientSession session
+                && session.hasJustReplacedAnother()) {
+            // Treat a late stanza as if this node had rerouted it from the previous session. A message that the
+            // previous
             // session's node has forwarded may be behind a later one from the log.
             boolean isLate = session.isResentLate(envelope.session(), envelope.sequenceNumber());
             if (stanza instanceof Message message && (isLate || envelope.hops() > 1)) {
