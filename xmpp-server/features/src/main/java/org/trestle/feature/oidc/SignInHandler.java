@@ -2,6 +2,8 @@ package org.trestle.feature.oidc;
 
 import com.nimbusds.openid.connect.sdk.token.OIDCTokens;
 import java.time.Instant;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.IdentityLinkStore;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.cluster.api.Tables;
@@ -12,6 +14,8 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** Turns an authorization code into an account: finds or creates it, and records what the provider has granted. Thread-safe. */
 final class SignInHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(SignInHandler.class);
+
     private final Tables tables;
     private final ReplicatedAccountStore accounts;
     private final IdentityLinkStore links;
@@ -88,11 +92,12 @@ final class SignInHandler {
             if (concurrent != null) {
                 return concurrent;
             }
-            throw new SignInFailure(
-                    Reason.TAKEN,
+            String problem =
                     "the subject " + SignInFailure.quoted(claims.person().subject()) + " asks for the existing account "
-                            + jid + "; if that is the same person, link them with \"xmpp oidc link\"",
-                    failure);
+                            + jid + "; if that is the same person, link them with \"xmpp oidc link\"";
+            // The login journal omits repeated refusals from one network, but the operator needs each subject.
+            LOG.warn("single sign-on refused: {}", problem);
+            throw new SignInFailure(Reason.TAKEN, problem, failure);
         }
     }
 }

@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jwt.JWTClaimsSet;
@@ -21,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.keys.Hmac;
@@ -47,6 +51,28 @@ final class SignInTest extends SignInFixture {
         }
         assertNull(session());
         assertEquals(2, accounts.size());
+    }
+
+    @Test
+    void everySubjectThatAsksForATakenNameIsLogged() throws Exception {
+        done(accounts.add(ALICE, "secret", false));
+        Logger log = (Logger) LoggerFactory.getLogger(SignInHandler.class);
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        log.addAppender(lines);
+        try {
+            for (String subject : List.of("first1", "second2")) {
+                person(subject, "alice", "staff");
+                signIn(subject);
+                String line = lines.list.remove(0).getFormattedMessage();
+                assertTrue(
+                        line.matches(
+                                ".*the subject \\W*" + subject + "\\W* asks for the existing account " + ALICE + ".*"),
+                        line);
+            }
+        } finally {
+            log.detachAppender(lines);
+        }
     }
 
     @Test
