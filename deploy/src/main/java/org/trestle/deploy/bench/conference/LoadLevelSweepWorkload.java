@@ -136,7 +136,9 @@ abstract class LoadLevelSweepWorkload implements Workload<XmppBenchmarkServer> {
     private TrafficMeasurement measureGrown(LoadGenerator generator, TrafficDriver driver, XmppBenchmarkServer server)
             throws IOException {
         int originalClients = generator.clientCount();
+        generator.retryRefusedStanzas(true);
         driver.add(open(generator, server, conversations, (GROWTH_FACTOR - 1) * conversations));
+        generator.retryRefusedStanzas(false);
         driver.saturate(conversations);
         generator.pause(Duration.ofSeconds(Math.min(warmUpSeconds, options.seconds())));
         TrafficMeasurement grown = measureSaturated(generator, driver);

@@ -120,8 +120,8 @@ public final class TurnBench {
     private static Results measured(Path distribution, Path scratch, Options options) throws IOException {
         CpuAffinity.pinToOtherCores();
         List<TurnBenchmarkServer> servers = new ArrayList<>();
-        options.releases.forEach(
-                (name, release) -> servers.add(new TrestleTurnServer(name, release, scratch.resolve(name))));
+        options.releases.forEach((name, release) ->
+                servers.add(new TrestleTurnServer(name, release, scratch.resolve("release" + servers.size()))));
         servers.add(new TrestleTurnServer(distribution, scratch.resolve("trestle")));
         servers.addAll(coturns(options, scratch));
         List<Workload<TurnBenchmarkServer>> workloads = workloads(options.seconds);
