@@ -41,7 +41,9 @@ public final class TlsTicketKeys {
     private final LongSupplier nanos;
     private final SecureRandom random = new SecureRandom();
 
-    // Guarded by this.
+    private final Object lock = new Object();
+
+    // Guarded by the lock.
     private final List<Port> ports = new ArrayList<>();
     private final List<Secret> others = new ArrayList<>();
     private Secret own;
@@ -63,58 +65,69 @@ public final class TlsTicketKeys {
      * @param scope a ticket is valid only where this value is the same as where the ticket was issued. Call {@link #refresh} when
      *     the value may have changed.
      */
-    public synchronized SslContext install(SslContext context, Supplier<String> scope) {
-        if (context.sessionContext() instanceof OpenSslServerSessionContext sessions) {
-            // Netty's session ID context differs between contexts, to keep their sessions apart. The scope does that
-            // here.
-            if (!sessions.setSessionIdContext("trestle".getBytes(StandardCharsets.US_ASCII))) {
-                throw new IllegalStateException("BoringSSL rejected the session ID context");
+    public SslContext install(SslContext context, Supplier<String> scope) {
+        synchronized (lock) {
+            if (context.sessionContext() instanceof OpenSslServerSessionContext sessions) {
+                // Netty's session ID context differs between contexts, to keep their sessions apart. The scope does
+                // that
+                // here.
+                if (!sessions.setSessionIdContext("trestle".getBytes(StandardCharsets.US_ASCII))) {
+                    throw new IllegalStateException("BoringSSL rejected the session ID context");
+                }
+                ports.add(new Port(sessions, scope));
+                refresh();
             }
-            ports.add(new Port(sessions, scope));
-            refresh();
+            return context;
         }
-        return context;
     }
 
     /** Replaces the secret with which this node encrypts tickets. */
-    public synchronized void rotate() {
-        others.add(own);
-        own = newSecret();
-        refresh();
+    public void rotate() {
+        synchronized (lock) {
+            others.add(own);
+            own = newSecret();
+            refresh();
+        }
     }
 
     /** Returns all secrets with their remaining lifetimes, for {@link #merge} on another node. */
-    public synchronized byte[] export() {
-        long now = nanos.getAsLong();
-        ByteBuffer out = ByteBuffer.allocate((1 + others.size()) * (SECRET_BYTES + Long.BYTES));
-        all().forEach(secret -> out.put(secret.bytes).putLong(secret.expiryNanos - now));
-        return out.array();
+    public byte[] export() {
+        synchronized (lock) {
+            long now = nanos.getAsLong();
+            ByteBuffer out = ByteBuffer.allocate((1 + others.size()) * (SECRET_BYTES + Long.BYTES));
+            all().forEach(secret -> out.put(secret.bytes).putLong(secret.expiryNanos - now));
+            return out.array();
+        }
     }
 
     /** Adds the secrets of another node. A secret that is already known keeps its expiry. */
-    public synchronized void merge(byte[] exported) {
-        long now = nanos.getAsLong();
-        for (ByteBuffer in = ByteBuffer.wrap(exported); in.remaining() >= SECRET_BYTES + Long.BYTES; ) {
-            byte[] bytes = new byte[SECRET_BYTES];
-            long remaining = Math.min(in.get(bytes).getLong(), LIFETIME.toNanos());
-            if (all().stream().noneMatch(known -> Arrays.equals(known.bytes, bytes))) {
-                others.add(new Secret(bytes, now + remaining));
+    public void merge(byte[] exported) {
+        synchronized (lock) {
+            long now = nanos.getAsLong();
+            for (ByteBuffer in = ByteBuffer.wrap(exported); in.remaining() >= SECRET_BYTES + Long.BYTES; ) {
+                byte[] bytes = new byte[SECRET_BYTES];
+                long remaining = Math.min(in.get(bytes).getLong(), LIFETIME.toNanos());
+                if (all().stream().noneMatch(known -> Arrays.equals(known.bytes, bytes))) {
+                    others.add(new Secret(bytes, now + remaining));
+                }
             }
+            refresh();
         }
-        refresh();
     }
 
     /** Forgets the expired secrets, and derives the keys of every context from the remaining ones. */
-    public synchronized void refresh() {
-        long now = nanos.getAsLong();
-        others.removeIf(secret -> secret.expiryNanos - now <= 0);
-        others.sort(Comparator.comparingLong(secret -> now - secret.expiryNanos));
-        others.subList(Math.min(others.size(), MAX_SECRETS), others.size()).clear();
-        for (Port port : ports) {
-            String scope = port.scope.get();
-            // BoringSSL encrypts with the first key.
-            port.sessions.setTicketKeys(
-                    all().stream().map(secret -> derive(secret, scope)).toArray(OpenSslSessionTicketKey[]::new));
+    public void refresh() {
+        synchronized (lock) {
+            long now = nanos.getAsLong();
+            others.removeIf(secret -> secret.expiryNanos - now <= 0);
+            others.sort(Comparator.comparingLong(secret -> now - secret.expiryNanos));
+            others.subList(Math.min(others.size(), MAX_SECRETS), others.size()).clear();
+            for (Port port : ports) {
+                String scope = port.scope.get();
+                // BoringSSL encrypts with the first key.
+                port.sessions.setTicketKeys(
+                        all().stream().map(secret -> derive(secret, scope)).toArray(OpenSslSessionTicketKey[]::new));
+            }
         }
     }
 

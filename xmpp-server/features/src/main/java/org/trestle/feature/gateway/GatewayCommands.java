@@ -209,7 +209,7 @@ final class GatewayCommands {
         return Confirmation.of(
                 FederatedDomains.of(cluster.tables(), settings.domainNames()).isEmpty()
                         ? subject
-                                + " will be open to other servers once federation is on; \"xmpp federation status\" shows its state"
+                                + " will be open to other servers once federation is on; \"xmpp federation\" shows its state"
                         : subject
                                 + " is open to other servers; its address needs a DNS record and a certificate, which \"xmpp doctor\" checks");
     }
