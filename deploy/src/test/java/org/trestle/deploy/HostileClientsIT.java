@@ -149,6 +149,8 @@ final class HostileClientsIT {
         HostileVisitor.ACCOUNTS.forEach(this::deleteUser);
         HostileVisitor.GUESTS.forEach(this::deleteUser);
         cluster.node(1).tryCommand("xmpp", "room", "destroy", RemoteAbuses.ROOM, "--force");
+        // A link to a server that answers stays open for ten idle minutes, unless the operator refuses that server.
+        cluster.node(1).command("xmpp", "federation", "deny", RemoteAbuses.DOMAIN);
         cluster.node(1).command("space", "set", LINK_CALL_ID, "--new-link");
         awaitBaseline(budgetsBefore, heapsBefore);
         for (int i = 0; i < cluster.nodes().size(); i++) {
