@@ -36,7 +36,7 @@ final class ReplicaFetchBatcher {
     private final NodeRpc rpc;
     private final MigratedSessionStateCache handovers;
 
-    /** The waiting requests of each node that has a batch in flight. Guarded by this. */
+    /** The waiting requests of each node that has a batch in flight. Guarded by itself. */
     private final Map<NodeId, Deque<Request>> queues = new HashMap<>();
 
     /** @param handovers the states with which this node answers the batches of other nodes */
@@ -49,7 +49,7 @@ final class ReplicaFetchBatcher {
     /** Returns the encoded state of a move, or fails if it must be fetched by itself. */
     CompletionStage<byte[]> fetch(NodeId node, String moveId) {
         Request request = new Request(moveId, new CompletableFuture<>());
-        synchronized (this) {
+        synchronized (queues) {
             Deque<Request> queue = queues.putIfAbsent(node, new ArrayDeque<>());
             if (queue != null) {
                 queue.add(request);
@@ -77,16 +77,18 @@ final class ReplicaFetchBatcher {
     }
 
     /** Removes the next batch from a node's queue, or all requests after a failure. */
-    private synchronized List<Request> takeNext(NodeId node, @Nullable Throwable failure) {
-        Deque<Request> queue = queues.getOrDefault(node, new ArrayDeque<>());
-        List<Request> next = new ArrayList<>();
-        while (!queue.isEmpty() && (failure != null || next.size() < MAX_BATCH_SESSIONS)) {
-            next.add(queue.remove());
+    private List<Request> takeNext(NodeId node, @Nullable Throwable failure) {
+        synchronized (queues) {
+            Deque<Request> queue = queues.getOrDefault(node, new ArrayDeque<>());
+            List<Request> next = new ArrayList<>();
+            while (!queue.isEmpty() && (failure != null || next.size() < MAX_BATCH_SESSIONS)) {
+                next.add(queue.remove());
+            }
+            if (next.isEmpty() || failure != null) {
+                queues.remove(node);
+            }
+            return next;
         }
-        if (next.isEmpty() || failure != null) {
-            queues.remove(node);
-        }
-        return next;
     }
 
     private static void complete(List<Request> batch, ByteBuffer answer) {
