@@ -269,6 +269,26 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
     }
 
     @Test
+    void aMessageThatItsNodeAppliesLateIsNotRoutedAgainWhenThatNodeFails() throws Exception {
+        cluster.log().lag(cluster.node(1).id, true);
+        alice.chat(bob.jid, "received");
+        cluster.settle();
+        // The first request for a confirmation comes too early.
+        cluster.timers.advance(Duration.ofMillis(100));
+        cluster.settle();
+        cluster.log().lag(cluster.node(1).id, false);
+        bob.expectMessage("received");
+        cluster.timers.advance(Duration.ofMillis(100));
+        cluster.settle();
+
+        cluster.kill(cluster.node(1));
+        cluster.declareLost(cluster.node(1));
+        cluster.settleAll();
+
+        cluster.node(2).client("bob", "b").available(0).expectNothing();
+    }
+
+    @Test
     void aMessageWhoseRecipientLeavesBeforeTheCommitIsStoredOffline() throws Exception {
         cluster.log().stall(cluster.node(0).id);
         alice.chat(bob.jid, "late");

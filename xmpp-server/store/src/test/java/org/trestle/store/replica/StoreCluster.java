@@ -118,6 +118,18 @@ public final class StoreCluster implements AutoCloseable, Timers {
         }
     }
 
+    /** Advances the clock once, and waits for the effect. Unlike {@link #runUntil}, this lets no later periodic run cause it. */
+    public void advanceAndAwait(Duration by, Callable<Boolean> condition) throws Exception {
+        advance(by);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        while (!condition.call()) {
+            if (System.nanoTime() > deadline) {
+                throw new AssertionError("the tasks that were due within " + by + " did not reach the condition");
+            }
+            TimeUnit.MILLISECONDS.sleep(5);
+        }
+    }
+
     @Override
     public void close() throws Exception {
         for (Member member : members) {

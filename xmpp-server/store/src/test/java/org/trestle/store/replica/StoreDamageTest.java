@@ -10,8 +10,10 @@ import static org.trestle.store.StoreConformance.await;
 import static org.trestle.store.StoreConformance.bytes;
 import static org.trestle.store.StoreConformance.refusal;
 
+import io.micrometer.core.instrument.Counter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -182,6 +184,21 @@ final class StoreDamageTest extends StoreFixture {
 
         cluster.node(0).stop();
         assertEquals(expected, content(1));
+    }
+
+    @Test
+    void aMemberScrubsItsCopySoonWhenAnotherFindsADifference() throws Exception {
+        start(2);
+        chat("first", "second");
+        assertEquals(StoreHealth.State.COMPLETE, state(0));
+        assertEquals(StoreHealth.State.COMPLETE, state(1));
+        Counter scrubs = cluster.node(1).registry.counter("store.scrubs");
+        cluster.advanceAndAwait(Duration.ofMinutes(1), () -> scrubs.count() == 1);
+        StoreFileEditor.execute(cluster.node(0), FORGET_FIRST_MESSAGE);
+
+        assertEquals(Set.of(cluster.node(1).id), verify(0).differing());
+
+        cluster.advanceAndAwait(Duration.ofMinutes(1), () -> scrubs.count() > 1);
     }
 
     private void wipe(int node) throws Exception {

@@ -133,6 +133,18 @@ final class StoreLimitsTest extends StoreFixture {
         assertEquals(List.of("oldest"), texts(1, BOB));
     }
 
+    @Test
+    void changedLimitsAreEnforcedByTheNextMaintenanceRun() throws Exception {
+        start(1);
+        chat("x".repeat(3_000), "y".repeat(3_000));
+        assertEquals(StoreHealth.State.COMPLETE, state(0));
+        limit(0, 3_500, LARGE, 0, 1);
+
+        cluster.advanceAndAwait(StoreMaintenance.INTERVAL, () -> texts(0, ALICE).size() < 2);
+
+        assertEquals(List.of("y".repeat(3_000)), texts(0, ALICE));
+    }
+
     private CompletionStage<?> put(String key, int bytes) throws Exception {
         return store(0).write()
                 .ifUnchanged(await(store(0).read(KeyValueQuery.key("a", key))))
