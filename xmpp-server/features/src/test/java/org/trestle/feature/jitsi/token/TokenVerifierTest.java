@@ -22,6 +22,7 @@ import org.jose4j.jwk.JsonWebKeySet;
 import org.jose4j.jws.AlgorithmIdentifiers;
 import org.jose4j.jwt.JwtClaims;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -32,6 +33,8 @@ final class TokenVerifierTest {
     private static final String SECRET = "short one";
     private static final String RS256 = AlgorithmIdentifiers.RSA_USING_SHA256;
 
+    private static KeyPair keys;
+
     private final TokenVerifier check = new TokenVerifier(
             new KeyServerClient(new PublicKeyCache(KeyDownloader::download, () -> 0)), InstantSource.system());
 
@@ -41,7 +44,12 @@ final class TokenVerifierTest {
                 .get(60, TimeUnit.SECONDS);
     }
 
-    private static KeyPair keys() throws Exception {
+    @BeforeAll
+    static void generateSharedKeys() throws Exception {
+        keys = generateKeys();
+    }
+
+    private static KeyPair generateKeys() throws Exception {
         return KeyPairGenerator.getInstance("RSA").generateKeyPair();
     }
 
@@ -90,7 +98,7 @@ final class TokenVerifierTest {
                 "inconsistent",
                 Tokens.of(claims, null, AlgorithmIdentifiers.NONE, null),
                 "not signed",
-                Tokens.of(claims, keys().getPrivate(), RS256, null),
+                Tokens.of(claims, generateKeys().getPrivate(), RS256, null),
                 "signed with RS256, but the server has a shared secret");
         for (Map.Entry<String, String> cause : causes.entrySet()) {
             String reason = String.valueOf(objection(KeyType.SECRET, SECRET, cause.getKey()));
@@ -129,7 +137,6 @@ final class TokenVerifierTest {
     /** An earlier release stored the first line of any file without PEM markers as the secret. */
     @Test
     void aPublicKeyThatWasStoredAsASecretVerifiesNoHmac() throws Exception {
-        KeyPair keys = keys();
         JwtClaims claims = Tokens.claims("standup", 300);
         String bare = Base64.getEncoder().encodeToString(keys.getPublic().getEncoded());
         for (String stored : List.of(bare, keySet(keys, "a"), bare.substring(0, 64), "{")) {
@@ -146,7 +153,6 @@ final class TokenVerifierTest {
 
     @Test
     void downloadsAKeySetAndExplainsUnusableAnswers() throws Exception {
-        KeyPair keys = keys();
         Map<String, String> files = Map.of(
                 "/jwks.json", keySet(keys, "a"),
                 "/v2.0/keys", keySet(keys, "a"),
@@ -178,12 +184,12 @@ final class TokenVerifierTest {
     /** Otherwise anybody could sign a token by using the public key as an HMAC secret. */
     @Test
     void publicKeyAcceptsOnlySignaturesOfThePrivateKey() throws Exception {
-        KeyPair keys = keys();
         JwtClaims claims = Tokens.claims("standup", 300);
         assertNull(objection(KeyType.KEY, pem(keys), Tokens.of(claims, keys.getPrivate(), RS256, null)));
         assertEquals(
                 "the token is signed with another key",
-                objection(KeyType.KEY, pem(keys), Tokens.of(claims, keys().getPrivate(), RS256, null)));
+                objection(
+                        KeyType.KEY, pem(keys), Tokens.of(claims, generateKeys().getPrivate(), RS256, null)));
         assertEquals(
                 "the token is signed with HS256, but the key is for RS256, RS384, RS512, PS256, PS384, PS512",
                 objection(KeyType.KEY, pem(keys), Tokens.of(claims, pem(keys))));
@@ -191,7 +197,6 @@ final class TokenVerifierTest {
 
     @Test
     void aKeyServerIsAskedOnceForEachKey() throws Exception {
-        KeyPair keys = keys();
         AtomicInteger asked = new AtomicInteger();
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         // The SHA-256 of "first key".

@@ -19,12 +19,21 @@ import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.net.TlsExporter;
 
 /** The hash algorithm for the server's certificate depends on its signature algorithm (RFC 5929 4.1). */
 final class TlsChannelBindingsTest {
+    private static KeyPair key;
+
+    @BeforeAll
+    static void generateKey() throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+        generator.initialize(2048);
+        key = generator.generateKeyPair();
+    }
 
     @ParameterizedTest
     @CsvSource({
@@ -68,9 +77,6 @@ final class TlsChannelBindingsTest {
     }
 
     private static X509Certificate signed(String signature) throws Exception {
-        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
-        generator.initialize(2048);
-        KeyPair key = generator.generateKeyPair();
         X500Name name = new X500Name("CN=example.com");
         return new JcaX509CertificateConverter()
                 .getCertificate(new JcaX509v3CertificateBuilder(
