@@ -623,38 +623,18 @@
           <release>${maven.compiler.release}</release>
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
+          <proc>none</proc>
           <compilerArgs>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
             <arg>-Xlint:cast,deprecation,divzero,empty,fallthrough,finally,overrides,rawtypes,removal,static,unchecked,varargs</arg>
             <arg>-Werror</arg>
             <!-- Otherwise the JVM generates classes for each string concatenation at every start. -->
             <arg>-XDstringConcat=inline</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:JavaTimeDefaultTimeZone:OFF -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF -Xep:ArrayRecordComponent:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:PatternMatchingInstanceof:OFF -Xep:EffectivelyPrivate:OFF -Xep:StringConcatToTextBlock:OFF -Xep:AddressSelection:OFF -Xep:DefaultLocale:WARN</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
         <executions>
+          <!-- deploy/src/test/sh/build-elsewhere disables this execution. -->
           <execution>
             <id>default-testCompile</id>
-            <configuration>
-              <compilerArgs>
-                <arg>-Xlint:cast,deprecation,divzero,empty,fallthrough,finally,overrides,rawtypes,removal,static,unchecked,varargs</arg>
-                <arg>-Werror</arg>
-              </compilerArgs>
-            </configuration>
           </execution>
         </executions>
       </plugin>
@@ -705,14 +685,6 @@
             <removeUnusedImports/>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <goals>
-              <goal>check</goal>
-            </goals>
-            <phase>verify</phase>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -767,21 +739,62 @@
   </build>
 
   <profiles>
-    <!-- The quick tier: mvn -B test -Pquick. It omits the linter and the test classes that take several seconds. -->
+    <!-- Checks the formatting, and runs Error Prone and NullAway: mvn -B compile -Plint -->
+    <profile>
+      <id>lint</id>
+      <build>
+        <!-- With its own directory, the check can run beside a build, and skips no class that the build has compiled. -->
+        <directory>${project.basedir}/target/lint</directory>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+                <phase>validate</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:JavaTimeDefaultTimeZone:OFF -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF -Xep:ArrayRecordComponent:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:PatternMatchingInstanceof:OFF -Xep:EffectivelyPrivate:OFF -Xep:StringConcatToTextBlock:OFF -Xep:AddressSelection:OFF -Xep:DefaultLocale:WARN</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths>
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <version>${errorprone.version}</version>
+                    </path>
+                    <path>
+                      <groupId>com.uber.nullaway</groupId>
+                      <artifactId>nullaway</artifactId>
+                      <version>${nullaway.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- The quick tier: mvn -B test -Pquick. It omits the test classes that take several seconds. -->
     <profile>
       <id>quick</id>
       <build>
         <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <compilerArgs combine.self="override">
-                <arg>-XDstringConcat=inline</arg>
-              </compilerArgs>
-              <proc>none</proc>
-            </configuration>
-          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-surefire-plugin</artifactId>

@@ -1,10 +1,14 @@
 package org.trestle.testing;
 
 import java.io.IOException;
+import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -12,6 +16,7 @@ import java.util.stream.Stream;
 public final class Repository {
     public static final Path ROOT = findRoot();
 
+    private static final Set<String> NOT_SOURCES = Set.of(".git", "target", "node_modules");
     private static final Pattern MODULE = Pattern.compile("<module>(.*)</module>");
 
     private Repository() {}
@@ -27,6 +32,27 @@ public final class Repository {
                 .results()
                 .map(module -> file(module.group(1)))
                 .toList();
+    }
+
+    /** Returns the project's own files. It does not enter the build directories, which a concurrent build may be changing. */
+    public static List<Path> files() throws IOException {
+        List<Path> found = new ArrayList<>();
+        Files.walkFileTree(ROOT, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+                boolean isSource = !NOT_SOURCES.contains(directory.getFileName().toString());
+                return isSource ? FileVisitResult.CONTINUE : FileVisitResult.SKIP_SUBTREE;
+            }
+
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                if (attributes.isRegularFile()) {
+                    found.add(file);
+                }
+                return FileVisitResult.CONTINUE;
+            }
+        });
+        return found;
     }
 
     /** Returns the Java files below a directory of every module, such as {@code src/main}. */

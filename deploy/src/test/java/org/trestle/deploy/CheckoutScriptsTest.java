@@ -71,6 +71,12 @@ final class CheckoutScriptsTest {
     }
 
     @Test
+    void ciBuildsTheLastReleaseInAdvance() throws IOException {
+        assertTrue(Files.readAllLines(Path.of("../.ci/background"))
+                .contains("readonly LAST_RELEASE=" + ReleasedBuild.LAST.commit()));
+    }
+
+    @Test
     void buildRecordsItsCommitOrSaysThatItHasNone() throws Exception {
         git("-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "-q", "-m", "first");
         String commit = git("rev-parse", "--short=8", "HEAD").strip();

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.trestle.testing.Repository;
 
 /** Every link in the manual, and every mention of a manual page in the sources, leads to something that exists. */
 final class ManualLinksTest {
@@ -23,7 +23,8 @@ final class ManualLinksTest {
 
     @Test
     void linksAndAnchorsExist() throws IOException {
-        List<Path> pages = files().stream().filter(ManualLinksTest::isPage).toList();
+        List<Path> pages =
+                Repository.files().stream().filter(ManualLinksTest::isPage).toList();
         assertTrue(pages.size() > 20, "the manual was found");
         List<String> broken = new ArrayList<>();
         for (Path page : pages) {
@@ -41,7 +42,7 @@ final class ManualLinksTest {
     @Test
     void pagesThatTheSourcesMentionExist() throws IOException {
         List<String> broken = new ArrayList<>();
-        for (Path file : files()) {
+        for (Path file : Repository.files()) {
             MENTION.matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
                     .results()
                     .filter(mention -> !Files.exists(ROOT.resolve(mention.group())))
@@ -78,14 +79,5 @@ final class ManualLinksTest {
 
     private static String prose(Path page) throws IOException {
         return CODE_BLOCK.matcher(Files.readString(page)).replaceAll("");
-    }
-
-    private static List<Path> files() throws IOException {
-        try (Stream<Path> all = Files.walk(ROOT)) {
-            return all.filter(
-                            file -> !ROOT.relativize(file).toString().matches("(.*/)?(\\.git|target|node_modules)/.*"))
-                    .filter(Files::isRegularFile)
-                    .toList();
-        }
     }
 }

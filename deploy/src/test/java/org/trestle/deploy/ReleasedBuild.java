@@ -13,7 +13,7 @@ import org.trestle.testing.SkipPolicy;
 
 /**
  * The earlier releases, which tests build from their commits. A build takes up to a minute and is cached in {@code
- * target}; concurrent tests wait for the first one to finish it.
+ * target}; concurrent tests wait for the first one to finish it. In CI, {@code .ci/background} builds the last release in advance.
  */
 enum ReleasedBuild {
     V0_1_0("b93d099"),
@@ -26,6 +26,10 @@ enum ReleasedBuild {
 
     ReleasedBuild(String commit) {
         this.commit = commit;
+    }
+
+    String commit() {
+        return commit;
     }
 
     /** Returns whether the commit is available. A shallow checkout may lack it. */
