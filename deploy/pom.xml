@@ -278,7 +278,7 @@
           <forkCount>${it.forks}</forkCount>
           <!-- A test that -Dit.test selects belongs to only one of the two executions. -->
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-          <runOrder>alphabetical</runOrder>
+          <runOrder>reversealphabetical</runOrder>
           <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
@@ -312,6 +312,12 @@
             </goals>
             <configuration>
               <excludedGroups>browser,${it.excludedGroups}</excludedGroups>
+              <!-- SharedClusterIT runs these classes on one cluster. -Dit.test still selects each of them. -->
+              <excludes>
+                <exclude>**/ComplianceIT.java</exclude>
+                <exclude>**/ConversationIT.java</exclude>
+                <exclude>**/OtherClientsIT.java</exclude>
+              </excludes>
             </configuration>
           </execution>
         </executions>

@@ -12,22 +12,29 @@ public final class Await {
      */
     public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    private static final long BETWEEN_NANOS = Duration.ofMillis(25).toNanos();
+    private static final long MIN_PAUSE_NANOS = Duration.ofMillis(25).toNanos();
+    private static final long MAX_PAUSE_NANOS = Duration.ofMillis(250).toNanos();
 
     private Await() {}
 
-    /** Polls until the result is not null, and returns it. */
+    /**
+     * Polls until the result is not null, and returns it. Many probes run a console command or a program, which takes CPU time from
+     * the process that the test waits for. The pauses therefore grow with the duration of the probe and of the wait.
+     */
     public static <T> T until(Duration limit, Supplier<String> what, Supplier<@Nullable T> probe) {
-        long end = System.nanoTime() + limit.toNanos();
+        long begun = System.nanoTime();
         while (true) {
+            long probed = System.nanoTime();
             T answer = probe.get();
             if (answer != null) {
                 return answer;
             }
-            if (System.nanoTime() > end) {
+            long now = System.nanoTime();
+            if (now - begun > limit.toNanos()) {
                 throw new AssertionError("after " + limit.toMillis() + " ms, this is still not true: " + what.get());
             }
-            LockSupport.parkNanos(BETWEEN_NANOS);
+            long pause = Math.max(2 * (now - probed), (now - begun) / 20);
+            LockSupport.parkNanos(Math.max(MIN_PAUSE_NANOS, Math.min(pause, MAX_PAUSE_NANOS)));
         }
     }
 

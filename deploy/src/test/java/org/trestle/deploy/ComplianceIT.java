@@ -11,6 +11,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,9 +19,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Asks a running cluster for everything that the compliance suites (XEP-0479) require of an "Advanced Server". */
 @Timeout(300)
-final class ComplianceIT {
+@ExtendWith(SharedCluster.class)
+class ComplianceIT {
     private static final String DOMAIN = TestCluster.DOMAIN;
-    private static final String ACCOUNT = "alice@" + DOMAIN;
+    private static final String ACCOUNT = "olivia@" + DOMAIN;
     private static final String ROOM = "team@conference." + DOMAIN;
     private static final String PUBSUB = "http://jabber.org/protocol/pubsub";
 
@@ -30,10 +32,9 @@ final class ComplianceIT {
     private static int requests;
 
     @BeforeAll
-    static void start() throws IOException {
-        cluster = TestCluster.onLoopback();
-        cluster.form();
-        cluster.addUser("alice", "secret");
+    static void start(TestCluster shared) throws IOException {
+        cluster = shared;
+        cluster.addUser("olivia", "secret");
         Await.untilTrue(
                 Await.TIMEOUT,
                 () -> "the store is in use",
@@ -42,13 +43,13 @@ final class ComplianceIT {
                         .contains("\"acceptsData\":true"));
         client = RawClient.tls(cluster.node(3), "127.0.0.1");
         client.openStream(DOMAIN);
-        client.write("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>AGFsaWNlAHNlY3JldA==</auth>");
+        client.write("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>AG9saXZpYQBzZWNyZXQ=</auth>");
         client.await("<success[^>]*>");
         client.write("<stream:stream to='" + DOMAIN
                 + "' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>");
         streamFeatures = client.await("<stream:features.*</stream:features>");
         request("set", ACCOUNT, "<bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/>");
-        client.write("<presence to='" + ROOM + "/alice'/>");
+        client.write("<presence to='" + ROOM + "/olivia'/>");
         client.await("code='110'");
     }
 
@@ -57,7 +58,6 @@ final class ComplianceIT {
         if (client != null) {
             client.close();
         }
-        cluster.close();
     }
 
     private static String request(String type, String to, String payload) throws IOException {
@@ -111,7 +111,7 @@ final class ComplianceIT {
             value = {
                 "IM: RFC 6121, get, <query xmlns='jabber:iq:roster'/>",
                 "IM: XEP-0049, set, <query xmlns='jabber:iq:private'><note xmlns='example'/></query>",
-                "IM: XEP-0054, set, <vCard xmlns='vcard-temp'><FN>Alice</FN></vCard>",
+                "IM: XEP-0054, set, <vCard xmlns='vcard-temp'><FN>Olivia</FN></vCard>",
                 "IM: XEP-0313, set, <query xmlns='urn:xmpp:mam:2'/>",
                 "Mobile: XEP-0357, set, <enable xmlns='urn:xmpp:push:0' jid='push.example.net' node='phone'/>"
             })
@@ -121,7 +121,7 @@ final class ComplianceIT {
 
     @Test
     void clientsConnectWithStartTlsAsWellAsDirectTls() throws Exception {
-        try (TestClient starting = TestClient.login(cluster.node(1), "alice", "secret", "starttls")) {
+        try (TestClient starting = TestClient.login(cluster.node(1), "olivia", "secret", "starttls")) {
             assertTrue(starting.connection().isSecureConnection());
         }
     }

@@ -20,13 +20,13 @@ import org.jivesoftware.smack.packet.Message;
 import org.jivesoftware.smack.packet.Presence;
 import org.jivesoftware.smack.sasl.SASLErrorException;
 import org.jivesoftware.smackx.ping.packet.Ping;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,7 +38,8 @@ import org.trestle.xmpp.session.DeviceNames;
 /** Tests users and call bridges on different nodes of a healthy cluster. */
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(240)
-final class ConversationIT {
+@ExtendWith(SharedCluster.class)
+class ConversationIT {
     private static final String ALICE = "alice@trestle.test";
 
     private TestCluster cluster;
@@ -48,9 +49,8 @@ final class ConversationIT {
 
     @BeforeAll
     @Timeout(400)
-    void form() throws IOException {
-        cluster = TestCluster.onLoopback();
-        cluster.form();
+    void addAccounts(TestCluster shared) {
+        cluster = shared;
         cluster.addUser("alice", "alice's password");
         cluster.addUser("bob", "bob's password");
         secret1 = cluster.addBridge("cb1");
@@ -60,11 +60,6 @@ final class ConversationIT {
     @AfterEach
     void closeStreams() {
         closing.close();
-    }
-
-    @AfterAll
-    void stop() throws IOException {
-        cluster.close();
     }
 
     @ParameterizedTest

@@ -1,5 +1,6 @@
 package org.trestle.deploy;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.trestle.deploy.AdvertisedRelays.Service;
 import org.trestle.turn.probe.ProbeTarget;
 import org.trestle.turn.probe.RelayProbe;
@@ -90,30 +92,42 @@ final class FailureIT {
         cluster.node(1).command("xmpp", "user", "del", "during@trestle.test");
     }
 
+    /** The scenarios share one crash, because each restart takes seconds. Each prepares itself, and returns its checks. */
     @Test
-    void theSessionsOfAKilledNodeEndEverywhere() throws Exception {
+    void aFollowerIsKilled() throws Exception {
+        for (String name : List.of("carol", "dave", "erin")) {
+            cluster.addUser(name, name + "'s password");
+        }
         NodeProcess lost = cluster.follower();
         NodeProcess other = cluster.leader();
-        TestClient alice = closing.add(TestClient.login(lost, "alice", "alice's password", "mobile"));
-        TestClient bob = closing.add(TestClient.login(other, "bob", "bob's password", "desk"));
-        alice.presence(bob.jid(), Presence.Type.available);
-        String from = alice.jid();
-        bob.await("available", Presence.class, presence -> from.equals(String.valueOf(presence.getFrom())));
+        List<Executable> checks = List.of(
+                theSessionsOfAKilledNodeEndEverywhere(lost, other),
+                aRosterOutlivesTheNodeOnWhichItWasMade(lost, other),
+                turnCredentialsWorkOnEveryRelayAndRelayLossIsPushed(lost, other),
+                aStandbyBridgeTakesOverFromAKilledNode(lost, other));
         lost.kill();
-        bob.await(
-                "unavailable",
-                Presence.class,
-                presence -> presence.getType() == Presence.Type.unavailable
-                        && from.equals(String.valueOf(presence.getFrom())));
-        TestClient again = closing.add(TestClient.login(other, "alice", "alice's password", "mobile"));
-        bob.message(again.jid(), "welcome back");
-        again.awaitBody("welcome back");
+        assertAll(checks);
     }
 
-    @Test
-    void aRosterOutlivesTheNodeOnWhichItWasMade() throws Exception {
-        NodeProcess lost = cluster.follower();
-        NodeProcess other = cluster.leader();
+    private Executable theSessionsOfAKilledNodeEndEverywhere(NodeProcess lost, NodeProcess other) throws Exception {
+        TestClient carol = closing.add(TestClient.login(lost, "carol", "carol's password", "mobile"));
+        TestClient dave = closing.add(TestClient.login(other, "dave", "dave's password", "desk"));
+        carol.presence(dave.jid(), Presence.Type.available);
+        String from = carol.jid();
+        dave.await("available", Presence.class, presence -> from.equals(String.valueOf(presence.getFrom())));
+        return () -> {
+            dave.await(
+                    "unavailable",
+                    Presence.class,
+                    presence -> presence.getType() == Presence.Type.unavailable
+                            && from.equals(String.valueOf(presence.getFrom())));
+            TestClient again = closing.add(TestClient.login(other, "carol", "carol's password", "mobile"));
+            dave.message(again.jid(), "welcome back");
+            again.awaitBody("welcome back");
+        };
+    }
+
+    private Executable aRosterOutlivesTheNodeOnWhichItWasMade(NodeProcess lost, NodeProcess other) throws Exception {
         TestClient alice = closing.add(TestClient.login(lost, "alice", "alice's password", "mobile"));
         TestClient bob = closing.add(TestClient.login(other, "bob", "bob's password", "desk"));
         Roster bobs = bob.roster(); // Subscription requests are approved from now on.
@@ -124,31 +138,30 @@ final class FailureIT {
         bob.awaitSubscribedBothWays(alice.bare());
         String from = alice.jid();
         bob.await("available", Presence.class, presence -> from.equals(String.valueOf(presence.getFrom())));
-        lost.kill();
-        bob.await(
-                "unavailable",
-                Presence.class,
-                presence -> presence.getType() == Presence.Type.unavailable
-                        && from.equals(String.valueOf(presence.getFrom())));
-        TestClient again = closing.add(TestClient.login(other, "alice", "alice's password", "again"));
-        again.awaitSubscribedBothWays(bob.bare());
-        RosterEntry entry = again.roster().getEntry(bob.bare());
-        assertEquals("Bob", entry.getName());
-        assertEquals("Friends", entry.getGroups().get(0).getName());
-        again.awaitAvailable(bob.bare());
-        again.roster().removeEntry(entry);
-        Await.untilTrue(Await.TIMEOUT, () -> "bob is not subscribed any more", () -> {
-            RosterEntry left = bobs.getEntry(again.bare());
-            return left != null && left.getType() == RosterPacket.ItemType.none;
-        });
+        return () -> {
+            bob.await(
+                    "unavailable",
+                    Presence.class,
+                    presence -> presence.getType() == Presence.Type.unavailable
+                            && from.equals(String.valueOf(presence.getFrom())));
+            TestClient again = closing.add(TestClient.login(other, "alice", "alice's password", "again"));
+            again.awaitSubscribedBothWays(bob.bare());
+            RosterEntry entry = again.roster().getEntry(bob.bare());
+            assertEquals("Bob", entry.getName());
+            assertEquals("Friends", entry.getGroups().get(0).getName());
+            again.awaitAvailable(bob.bare());
+            again.roster().removeEntry(entry);
+            Await.untilTrue(Await.TIMEOUT, () -> "bob is not subscribed any more", () -> {
+                RosterEntry left = bobs.getEntry(again.bare());
+                return left != null && left.getType() == RosterPacket.ItemType.none;
+            });
+        };
     }
 
-    @Test
-    void turnCredentialsWorkOnEveryRelayAndRelayLossIsPushed() throws Exception {
-        NodeProcess lost = cluster.follower();
-        NodeProcess other = cluster.leader();
-        TestClient alice = closing.add(TestClient.login(other, "alice", "alice's password", "call"));
-        AdvertisedRelays received = AdvertisedRelays.of(alice);
+    private Executable turnCredentialsWorkOnEveryRelayAndRelayLossIsPushed(NodeProcess lost, NodeProcess other)
+            throws Exception {
+        TestClient erin = closing.add(TestClient.login(other, "erin", "erin's password", "call"));
+        AdvertisedRelays received = AdvertisedRelays.of(erin);
         List<Service> relays = received.await(3);
         Service near = relays.get(0);
         assertEquals(other.address(), near.host(), "the node's own relay comes first");
@@ -162,8 +175,7 @@ final class FailureIT {
                 return verdict.outcome() == RelayProbeResult.Outcome.RELAYED;
             });
         }
-        lost.kill();
-        received.awaitGone(lost.address());
+        return () -> received.awaitGone(lost.address());
     }
 
     private static ProbeTarget target(Service relay) {
@@ -171,17 +183,13 @@ final class FailureIT {
                 relay.host(), new InetSocketAddress(relay.host(), relay.port()), ProbeTarget.Protocol.TCP);
     }
 
-    @Test
-    void aStandbyBridgeTakesOverFromAKilledNode() throws Exception {
-        NodeProcess lost = cluster.follower();
-        NodeProcess other = cluster.leader();
+    private Executable aStandbyBridgeTakesOverFromAKilledNode(NodeProcess lost, NodeProcess other) throws Exception {
         TestComponent cb2 = closing.add(bridge(other, "cb2", secret2));
         TestComponent standby = closing.add(bridge(other, "cb1", secret1));
         TestComponent active = closing.add(bridge(lost, "cb1", secret1));
         cb2.message("cb1.trestle.test", "m1", "before");
         active.awaitText("before");
-        lost.kill();
-        Await.untilTrue(Await.TIMEOUT, () -> "the standby receives stanzas", () -> {
+        return () -> Await.untilTrue(Await.TIMEOUT, () -> "the standby receives stanzas", () -> {
             try {
                 cb2.message("cb1.trestle.test", "m2", "after");
             } catch (IOException gone) {

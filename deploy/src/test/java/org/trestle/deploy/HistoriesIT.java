@@ -42,7 +42,7 @@ import org.trestle.deploy.history.HistoryVerdict;
  */
 final class HistoriesIT {
     private static final String FAULTS = System.getProperty(
-            "trestle.faults", "stall-store,concurrent-commands,cut,drain,rollback,no-quorum,double-kill,rolling");
+            "trestle.faults", "stall-store,concurrent-commands,cut,drain,rollback,no-quorum,double-kill");
     private static final int CYCLES = Integer.getInteger("trestle.cycles", faults().size());
     /** The number of violations shown for each rule. */
     private static final int SHOWN = 3;

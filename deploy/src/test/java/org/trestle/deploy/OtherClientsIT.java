@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,19 +14,20 @@ import org.jivesoftware.smack.SmackException.NotConnectedException;
 import org.jivesoftware.smack.packet.Message;
 import org.jivesoftware.smack.packet.StanzaBuilder;
 import org.jivesoftware.smack.roster.Roster;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.jxmpp.jid.Jid;
 import org.jxmpp.jid.impl.JidCreate;
 import org.jxmpp.stringprep.XmppStringprepException;
 
 /** Tests real clients other than Smack: a terminal client, a JavaScript library and a Python library. */
 @TestInstance(Lifecycle.PER_CLASS)
-final class OtherClientsIT {
+@ExtendWith(SharedCluster.class)
+class OtherClientsIT {
     private static final Path SCRIPTS = Path.of("src/test/javascript").toAbsolutePath();
     private static final Path PYTHON_SCRIPTS = Path.of("src/test/python").toAbsolutePath();
 
@@ -38,25 +38,19 @@ final class OtherClientsIT {
 
     @BeforeAll
     @Timeout(400)
-    void form() throws IOException {
-        cluster = TestCluster.onLoopback();
-        cluster.form();
-        cluster.addUser("alice", "alice's password");
-        cluster.addUser("bob", "bob's password");
-        cluster.addUser("carol", "carol's password");
-        // Profanity quits without acknowledging its last messages, so the next login of Alice may receive them again.
+    void addAccounts(TestCluster shared) {
+        cluster = shared;
+        cluster.addUser("tina", "tina's password");
+        cluster.addUser("rob", "rob's password");
+        cluster.addUser("jane", "jane's password");
+        // Profanity quits without acknowledging its last messages, so the next login of Tina may receive them again.
         cluster.addUser("dave", "dave's password");
     }
 
-    @AfterAll
-    void stop() throws IOException {
-        cluster.close();
-    }
-
-    /** Makes Bob echo messages, and send messages to others on request. */
-    private static void answer(TestClient bob) {
-        Roster.getInstanceFor(bob.connection()).setSubscriptionMode(Roster.SubscriptionMode.accept_all);
-        bob.connection()
+    /** Makes Rob echo messages, and send messages to others on request. */
+    private static void answer(TestClient rob) {
+        Roster.getInstanceFor(rob.connection()).setSubscriptionMode(Roster.SubscriptionMode.accept_all);
+        rob.connection()
                 .addSyncStanzaListener(
                         stanza -> {
                             if (!(stanza instanceof Message message) || message.getBody() == null) {
@@ -64,10 +58,10 @@ final class OtherClientsIT {
                             }
                             String output = message.getBody();
                             if (output.startsWith("tell ")) {
-                                say(bob, jid(output.substring("tell ".length())), "a secret");
-                                say(bob, message.getFrom(), "you said: told");
+                                say(rob, jid(output.substring("tell ".length())), "a secret");
+                                say(rob, message.getFrom(), "you said: told");
                             } else {
-                                say(bob, message.getFrom(), "you said: " + output);
+                                say(rob, message.getFrom(), "you said: " + output);
                             }
                         },
                         stanza -> stanza instanceof Message);
@@ -100,8 +94,8 @@ final class OtherClientsIT {
         assumeTrue(
                 Files.isDirectory(SCRIPTS.resolve("node_modules/@xmpp/client")),
                 "skipped: @xmpp/client is not installed (npm ci in deploy/src/test/javascript)");
-        try (TestClient bob = TestClient.login(cluster.node(2), "bob", "bob's password", "desk")) {
-            answer(bob);
+        try (TestClient rob = TestClient.login(cluster.node(2), "rob", "rob's password", "desk")) {
+            answer(rob);
             NodeProcess node = cluster.node(1);
             ProcessBuilder builder = new ProcessBuilder(
                             "node",
@@ -109,10 +103,10 @@ final class OtherClientsIT {
                             node.address(),
                             Integer.toString(node.clientPort()),
                             TestCluster.DOMAIN,
-                            "carol",
-                            "bob@" + TestCluster.DOMAIN)
+                            "jane",
+                            "rob@" + TestCluster.DOMAIN)
                     .directory(SCRIPTS.toFile());
-            List<String> output = run(builder, "carol's password");
+            List<String> output = run(builder, "jane's password");
             assertEquals(
                     List.of("login", "roster", "subscription", "message", "carbon", "resumption", "token", "end"),
                     steps(output),
@@ -144,8 +138,8 @@ final class OtherClientsIT {
     @Timeout(240)
     void inPython() throws Exception {
         needPythonModule("slixmpp");
-        try (TestClient bob = TestClient.login(cluster.node(2), "bob", "bob's password", "desk")) {
-            answer(bob);
+        try (TestClient rob = TestClient.login(cluster.node(2), "rob", "rob's password", "desk")) {
+            answer(rob);
             NodeProcess node = cluster.node(1);
             List<String> output = run(
                     new ProcessBuilder(
@@ -154,7 +148,7 @@ final class OtherClientsIT {
                             node.address(),
                             Integer.toString(node.clientPort()),
                             "dave@" + TestCluster.DOMAIN,
-                            "bob@" + TestCluster.DOMAIN,
+                            "rob@" + TestCluster.DOMAIN,
                             node.directory().resolve("tls/self.crt").toString()),
                     "dave's password");
             assertEquals(List.of("login", "roster", "message", "end"), steps(output), output.toString());
@@ -205,22 +199,22 @@ final class OtherClientsIT {
     void inATerminal() throws Exception {
         assumeTrue(Profanity.installed(), "skipped: profanity or script is not installed");
         Path home = Files.createTempDirectory("trestle-terminal-");
-        try (TestClient bob = TestClient.login(cluster.node(2), "bob", "bob's password", "desk");
-                TestClient phone = TestClient.login(cluster.node(3), "alice", "alice's password", "phone");
-                Profanity terminal = Profanity.start(home, cluster.node(1), "alice", "alice's password")) {
-            answer(bob);
+        try (TestClient rob = TestClient.login(cluster.node(2), "rob", "rob's password", "desk");
+                TestClient phone = TestClient.login(cluster.node(3), "tina", "tina's password", "phone");
+                Profanity terminal = Profanity.start(home, cluster.node(1), "tina", "tina's password")) {
+            answer(rob);
             terminal.awaitReceived("jabber:iq:roster");
             terminal.type("/carbons on");
             terminal.awaitSent("urn:xmpp:carbons:2");
-            terminal.type("/roster add bob@" + TestCluster.DOMAIN + " Robert");
+            terminal.type("/roster add rob@" + TestCluster.DOMAIN + " Robert");
             terminal.awaitReceived("name=['\"]Robert['\"]");
-            terminal.type("/sub request bob@" + TestCluster.DOMAIN);
+            terminal.type("/sub request rob@" + TestCluster.DOMAIN);
             terminal.awaitReceived("subscription=['\"](to|both)['\"]");
-            terminal.awaitReceived("<presence [^>]*from=['\"]bob@" + TestCluster.DOMAIN + "/desk");
-            terminal.type("/msg bob@" + TestCluster.DOMAIN + " typed in a terminal");
-            bob.awaitBody("typed in a terminal");
+            terminal.awaitReceived("<presence [^>]*from=['\"]rob@" + TestCluster.DOMAIN + "/desk");
+            terminal.type("/msg rob@" + TestCluster.DOMAIN + " typed in a terminal");
+            rob.awaitBody("typed in a terminal");
             terminal.awaitReceived("you said: typed in a terminal");
-            phone.message("bob@" + TestCluster.DOMAIN, "from the phone");
+            phone.message("rob@" + TestCluster.DOMAIN, "from the phone");
             terminal.awaitReceived("<sent xmlns=['\"]urn:xmpp:carbons:2['\"].*from the phone");
             terminal.type("/quit");
             terminal.awaitEnd();

@@ -11,13 +11,18 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
 /** Runs each node in its own network namespace and disconnects links. Skipped if namespaces are not permitted. */
 @TestInstance(Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(400)
 final class PartitionIT {
     private final TestResources closing = new TestResources();
@@ -43,7 +48,9 @@ final class PartitionIT {
         closing.close();
     }
 
+    /** Runs first, so that the journal has no entry from an earlier partition. */
     @Test
+    @Order(1)
     void minorityIsFencedAndRecovers() throws Exception {
         NodeProcess cutOff = cluster.leader();
         int number = cluster.nodes().indexOf(cutOff) + 1;
@@ -92,6 +99,7 @@ final class PartitionIT {
     }
 
     @Test
+    @Order(2)
     void allIsolatedNodesReportNoQuorum() throws Exception {
         for (int node = 1; node <= 3; node++) {
             network.setLinkUp(node, false);
@@ -110,6 +118,29 @@ final class PartitionIT {
                 Await.TIMEOUT,
                 () -> "every link that one node has closed is also closed on the other node",
                 () -> links("sport") == links("dport"));
+    }
+
+    /** {@link HistoriesIT} and the delivery simulation check the messages of a silent partition too. */
+    @Test
+    @Tag("extended")
+    void aCableIsPulled() throws Exception {
+        ChatAcrossPartition.assertNoMessageLost(cluster, (node, cut) -> network.setLinkUp(node, !cut));
+    }
+
+    /**
+     * To the other nodes, refused connections look like a dead process, but the node serves clients until its lease
+     * expires.
+     */
+    @Test
+    void aFirewallRejects() throws Exception {
+        int port = cluster.node(1).clusterPort();
+        ChatAcrossPartition.assertNoMessageLost(cluster, (node, cut) -> {
+            if (cut) {
+                network.reject(node, port);
+            } else {
+                network.accept(node);
+            }
+        });
     }
 
     /** Counts the connections on all nodes that have the cluster port at the given end. */

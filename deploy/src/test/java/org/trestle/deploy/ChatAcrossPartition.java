@@ -1,7 +1,6 @@
 package org.trestle.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -13,20 +12,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.TestInstance.Lifecycle;
-import org.junit.jupiter.api.Timeout;
 
-/**
- * Chats at 20 messages per second with a user whose node is partitioned. Each message must be delivered, stored or
- * returned. Skipped if network namespaces are not permitted.
- */
-@TestInstance(Lifecycle.PER_CLASS)
-@Timeout(400)
-final class CutOffIT {
+/** Chats at 20 messages per second with a user whose node is partitioned. Each message must be delivered, stored or returned. */
+final class ChatAcrossPartition {
     private static final int BEFORE = 20;
     private static final int MESSAGES = 120;
     private static final long EVERY_MILLIS = 50;
@@ -34,56 +22,14 @@ final class CutOffIT {
     /** Messages handled in the last second before the partition are duplicated if their acknowledgement was lost. */
     private static final int MAX_DUPLICATES = 20;
 
-    private final TestResources closing = new TestResources();
-    private Namespaces network;
-    private TestCluster cluster;
+    private ChatAcrossPartition() {}
 
     /** Partitions a node or reconnects it. */
-    private interface Cut {
+    interface Cut {
         void apply(int node, boolean cut) throws IOException, InterruptedException;
     }
 
-    @BeforeAll
-    @Timeout(400)
-    void form() throws Exception {
-        try {
-            network = closing.add(Namespaces.open());
-        } catch (IOException notPermitted) {
-            abort("SKIPPED: network namespaces cannot be made here: " + notPermitted.getMessage());
-        }
-        cluster = closing.add(TestCluster.of(5222, network::address, network::wrapper));
-        cluster.form();
-        cluster.addUser("alice", "alice's password");
-        cluster.addUser("bob", "bob's password");
-    }
-
-    @AfterAll
-    void stop() {
-        closing.close();
-    }
-
-    @Test
-    void aCableIsPulled() throws Exception {
-        assertNoMessageLost((node, cut) -> network.setLinkUp(node, !cut));
-    }
-
-    /**
-     * To the other nodes, refused connections look like a dead process, but the node serves clients until its lease
-     * expires.
-     */
-    @Test
-    void aFirewallRejects() throws Exception {
-        int port = cluster.node(1).clusterPort();
-        assertNoMessageLost((node, cut) -> {
-            if (cut) {
-                network.reject(node, port);
-            } else {
-                network.accept(node);
-            }
-        });
-    }
-
-    private void assertNoMessageLost(Cut cut) throws Exception {
+    static void assertNoMessageLost(TestCluster cluster, Cut cut) throws Exception {
         NodeProcess cutOff = cluster.follower();
         int number = cluster.nodes().indexOf(cutOff) + 1;
         List<NodeProcess> others =
