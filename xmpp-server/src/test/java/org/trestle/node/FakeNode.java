@@ -245,6 +245,12 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         syslog = FakeLog.of(changes);
     }
 
+    /** Replaces the address that the node has detected, so that links do not depend on the host. */
+    private static NodeConfig.Identity onLoopback(NodeConfig.Identity node) {
+        NodeAddress client = new NodeAddress("127.0.0.1", node.client().port());
+        return new NodeConfig.Identity(node.name(), client, node.cluster(), node.publicName(), node.webPort());
+    }
+
     private static NodeConfig config(Path data) {
         return options(data).node();
     }
@@ -398,7 +404,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 callBridges,
                 settings(),
                 changes,
-                new HttpsOrigin(options.node().node(), () -> null, host -> null),
+                new HttpsOrigin(onLoopback(options.node().node()), () -> null, host -> null),
                 new FrozenTimers(),
                 new SimpleMeterRegistry(),
                 random,

@@ -217,6 +217,7 @@ final class GatewayTest extends ArchiveFixture {
         assertEquals(Jid.of(BOB), gateway.expectMessage("1").from());
         Stanza copy = phone.expect();
         assertHas("<sent ", copy);
+        cluster.settle(); // The other device's node may not have applied the entry yet.
         assertEquals(List.of(idBy(BOB, copy)), archivedIds(bob));
 
         sendAs(BOB, FRIEND, "<composing xmlns='http://jabber.org/protocol/chatstates'/>");

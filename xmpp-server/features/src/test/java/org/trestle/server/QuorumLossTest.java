@@ -371,10 +371,12 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         Function<byte[], CompletionStage<byte[]>> answer = standby.answers.get("session-copy");
         CompletableFuture<byte[]> asked = new CompletableFuture<>();
         CompletableFuture<byte[]> unreachable = new CompletableFuture<>();
-        standby.answers.put("session-copy", question -> {
-            asked.complete(question);
-            return unreachable;
-        });
+        for (String subject : List.of("session-copy", "session-copies")) {
+            standby.answers.put(subject, question -> {
+                asked.complete(question);
+                return unreachable;
+            });
+        }
         FutureTask<ResumeResult> first = resuming(alice, id, 2);
         await(asked::isDone);
         next.serve(false);
