@@ -255,7 +255,8 @@ final class PackageIT {
         runInside("sh", "-c", "chmod a+r /etc/trestle/trestle.conf && mv /var/lib/trestle /var/lib/trestle.used");
         runInside("systemctl", "restart", "trestle");
 
-        String output = runInside("trestle", "edge", "init", "--inner", "127.0.0.1");
+        String output = runInside(
+                "sh", "-c", "trestle edge init --inner 127.0.0.1 || { journalctl -n 60 -u trestle-edge; exit 1; }");
 
         assertTrue(output.contains(" 127.0.0.1 trestle-edge-"), output);
         assertEquals("active\n", runInside("systemctl", "is-active", "trestle-edge"));

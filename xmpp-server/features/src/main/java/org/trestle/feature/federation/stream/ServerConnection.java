@@ -257,7 +257,9 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         tokenizer.withLimits(limits);
         guard.charge(ConnectionBufferLimiter.Output.SESSION);
         guard.priority(Priority.ANONYMOUS);
-        channel.config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, MAX_UNSENT_SOCKET_BYTES);
+        if (channel.isOpen()) { // The peer may have disconnected while it was being verified.
+            channel.config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, MAX_UNSENT_SOCKET_BYTES);
+        }
     }
 
     /**
