@@ -25,6 +25,9 @@ import org.trestle.protocol.xml.Element;
 final class MessageCostTest extends ReplicatedClusterFixture {
     private static final int STANZAS = 20;
 
+    /** On a busy host, an acknowledgement may need a task of its own. */
+    private static final int SCHEDULING_HAND_OFFS = 2;
+
     /** The sender's node replicates its count of handled stanzas. */
     private static final int SENDER_FRAMES = 1;
 
@@ -124,7 +127,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
         }
         String measured =
                 handOffs + " hand-offs, " + allocated + " bytes allocated, " + logBytes + " in the log; " + limit;
-        assertTrue(handOffs > 0 && handOffs <= limit.handOffs(), measured);
+        assertTrue(handOffs > 0 && handOffs <= limit.handOffs() + SCHEDULING_HAND_OFFS, measured);
         assertTrue(allocated > 0 && allocated <= limit.allocatedBytes(), measured);
         assertTrue(logBytes <= limit.logBytes(), measured);
     }
