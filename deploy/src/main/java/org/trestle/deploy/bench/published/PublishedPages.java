@@ -110,7 +110,8 @@ final class PublishedPages {
         others.removeAll(List.of(own, results.fact(PublishedBench.BASELINE)));
         others.removeIf(server -> row.median(server) == null && !hasFailed(results, server));
         others.sort(Comparator.comparingDouble(server -> value(row, server)));
-        double best = Math.min(value(row, own), others.isEmpty() ? Double.MAX_VALUE : value(row, others.get(0)));
+        // A result without a comparison is not marked as the best.
+        double best = others.isEmpty() ? -1 : Math.min(value(row, own), value(row, others.get(0)));
         return "| " + headline.label().replace("{title}", row.title()) + " | " + cell(headline, row, own, best) + " | "
                 + others.stream()
                         .map(server -> server.replaceAll(" [0-9.]+$", "").replace(", three nodes", " cluster") + " "
