@@ -8,7 +8,7 @@ import org.trestle.text.TerminalEscaper;
 final class SignInFailure extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** What the person is told. */
+    /** The message that the person sees. */
     enum Reason {
         /** No provider is configured. */
         OFF,
