@@ -54,6 +54,11 @@ public interface Cluster {
         return StandbyAssignment.NONE;
     }
 
+    /** Returns the sites of the members. */
+    default Sites sites() {
+        return new Sites(tables());
+    }
+
     /** Returns the feature level that all members support. Each release that extends the cluster protocol raises it. */
     default int level() {
         return 1;

@@ -39,6 +39,8 @@ public record ClusterStatus(
      * @param up whether this node has heard from the member within the lease time
      * @param lastHeard time since the last contact; zero for this node, null if there was none
      * @param diskStalled whether its disk makes no progress. If it has given up its clients for that reason, it is not up
+     * @param placement its site, and whether it is a witness
+     * @param roundTrip the shortest recent round-trip time from this node; null for this node and while it is unknown
      */
     public record Peer(
             NodeId id,
@@ -48,7 +50,22 @@ public record ClusterStatus(
             boolean voting,
             boolean up,
             @Nullable Duration lastHeard,
-            boolean diskStalled) {
+            boolean diskStalled,
+            Placement placement,
+            @Nullable Duration roundTrip) {
+
+        /** Creates a member that has no site label and is no witness. */
+        public Peer(
+                NodeId id,
+                String name,
+                NodeAddress cluster,
+                NodeAddress client,
+                boolean voting,
+                boolean up,
+                @Nullable Duration lastHeard,
+                boolean diskStalled) {
+            this(id, name, cluster, client, voting, up, lastHeard, diskStalled, Placement.NONE, null);
+        }
 
         /** Creates a member whose disk works. */
         public Peer(
@@ -110,6 +127,11 @@ public record ClusterStatus(
     /** Returns whether the disk of this node makes no progress. */
     public boolean diskStalled() {
         return peers.stream().anyMatch(peer -> peer.id().equals(self) && peer.diskStalled());
+    }
+
+    /** Returns the members that can serve clients and have a store, which are all but the witnesses. */
+    public List<Peer> servers() {
+        return peers.stream().filter(peer -> !peer.placement().witness()).toList();
     }
 
     public long votersUp() {

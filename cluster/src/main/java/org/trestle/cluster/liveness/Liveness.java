@@ -443,6 +443,11 @@ public final class Liveness implements AutoCloseable {
         return ownEpoch;
     }
 
+    /** Returns the shortest recent round-trip time to a member, or null if none was measured. */
+    public @Nullable Duration roundTrip(NodeId member) {
+        return pings.roundTrips().of(member);
+    }
+
     /** Returns the time since the last contact with a member, or null if there was none. */
     public @Nullable Duration sinceHeard(NodeId member) {
         long lastContact = pings.lastHeard(member);

@@ -33,6 +33,7 @@ final class MemberPinger {
     private final Runnable onChange;
     private final Runnable answered;
     private final Map<NodeId, MemberContact> seen = new ConcurrentHashMap<>();
+    private final RoundTrips roundTrips = new RoundTrips();
     private int rounds;
 
     /**
@@ -115,6 +116,7 @@ final class MemberPinger {
      */
     void round(Duration pause) {
         seen.keySet().retainAll(members.members());
+        roundTrips.retain(members.members());
         boolean all = rounds++ % PING_ALL_EVERY == 0;
         for (NodeId member : members.members()) {
             if (!member.equals(transport.self()) && (all || !isFresh(member, pause))) {
@@ -138,6 +140,7 @@ final class MemberPinger {
             return;
         }
         seen.put(member, before.withPingInFlight());
+        long sent = timers.nanos();
         transport.request(member, SUBJECT, position(), timeout).whenComplete((answer, failure) -> {
             if (failure == null) {
                 long index =
@@ -146,6 +149,7 @@ final class MemberPinger {
                         member,
                         MemberContact.NOTHING.heard(timers.nanos(), index),
                         (old, fresh) -> old.heard(fresh.answered(), index));
+                roundTrips.record(member, timers.nanos() - sent);
                 answered.run();
             } else {
                 seen.computeIfPresent(member, (id, old) -> old.withoutResponse());
@@ -217,6 +221,10 @@ final class MemberPinger {
     /** Returns whether the member itself has announced the end of this epoch. */
     boolean hasLeft(NodeId member, long epoch) {
         return epoch != 0 && seen.getOrDefault(member, MemberContact.NOTHING).left() == epoch;
+    }
+
+    RoundTrips roundTrips() {
+        return roundTrips;
     }
 
     long applied(NodeId member) {

@@ -4,6 +4,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.log.LogTuning;
 
@@ -19,6 +20,7 @@ import org.trestle.cluster.log.LogTuning;
  * @param lease how long the node serves without quorum before it fences itself; also the silence after which a peer
  *     counts as down
  * @param tables the tables that may be written
+ * @param placement the node's site, and whether it is a witness
  */
 public record ClusterSettings(
         Path data,
@@ -28,7 +30,8 @@ public record ClusterSettings(
         NodeAddress client,
         LogTuning tuning,
         Duration lease,
-        TableCatalog tables) {
+        TableCatalog tables,
+        Placement placement) {
 
     /** The default cluster port. */
     public static final int PORT = 5290;
@@ -61,10 +64,14 @@ public record ClusterSettings(
             NodeAddress client,
             LogTuning tuning,
             Duration lease) {
-        this(data, name, bind, cluster, client, tuning, lease, TableCatalog.CORE);
+        this(data, name, bind, cluster, client, tuning, lease, TableCatalog.CORE, Placement.NONE);
     }
 
     public ClusterSettings withTables(TableCatalog catalog) {
-        return new ClusterSettings(data, name, bind, cluster, client, tuning, lease, catalog);
+        return new ClusterSettings(data, name, bind, cluster, client, tuning, lease, catalog, placement);
+    }
+
+    public ClusterSettings withPlacement(Placement where) {
+        return new ClusterSettings(data, name, bind, cluster, client, tuning, lease, tables, where);
     }
 }

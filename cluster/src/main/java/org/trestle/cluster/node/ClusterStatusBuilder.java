@@ -82,8 +82,10 @@ final class ClusterStatusBuilder {
             votes.putIfAbsent(self, false);
         }
         List<Peer> peers = new ArrayList<>();
-        votes.forEach((id, voting) ->
-                peers.add(id.equals(self) ? self(components, localMember, id, voting) : peer(localMember, id, voting)));
+        votes.forEach((id, voting) -> peers.add(
+                id.equals(self)
+                        ? self(components, localMember, id, voting)
+                        : peer(components, localMember, id, voting)));
         peers.sort(BY_ADDRESS);
         return peers;
     }
@@ -94,10 +96,20 @@ final class ClusterStatusBuilder {
         boolean up = localMember == null || !localMember.liveness().isWithdrawn();
         boolean stalled = localMember != null && localMember.diskStalls().isStalled(self);
         return new Peer(
-                self, settings.name(), settings.cluster(), settings.client(), voting, up, Duration.ZERO, stalled);
+                self,
+                settings.name(),
+                settings.cluster(),
+                settings.client(),
+                voting,
+                up,
+                Duration.ZERO,
+                stalled,
+                settings.placement(),
+                null);
     }
 
-    private static Peer peer(LocalClusterMember localMember, NodeId id, boolean voting) {
+    private static Peer peer(
+            ClusterNodeDependencies components, LocalClusterMember localMember, NodeId id, boolean voting) {
         AdmissionProtocol.@Nullable Member member = localMember.addressBook().find(id);
         Liveness liveness = localMember.liveness();
         boolean up = liveness.up(id);
@@ -107,7 +119,17 @@ final class ClusterStatusBuilder {
             return new Peer(id, "unknown", unknownAddress, unknownAddress, voting, up, sinceContact);
         }
         boolean stalled = localMember.diskStalls().isStalled(id);
-        return new Peer(id, member.name(), member.cluster(), member.client(), voting, up, sinceContact, stalled);
+        return new Peer(
+                id,
+                member.name(),
+                member.cluster(),
+                member.client(),
+                voting,
+                up,
+                sinceContact,
+                stalled,
+                components.state().placementOf(id),
+                liveness.roundTrip(id));
     }
 
     /** Returns a sort key that orders IPv4 addresses numerically, followed by all other hosts alphabetically. */

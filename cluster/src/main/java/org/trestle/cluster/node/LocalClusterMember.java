@@ -94,7 +94,7 @@ final class LocalClusterMember {
         announcer = new NodeUpAnnouncer(
                 components.nodes(),
                 components.tables(),
-                () -> components.state().memberRowsChange(identity.node(), stateLimit),
+                () -> components.state().memberRowsChange(identity.node(), stateLimit, settings.placement()),
                 components.state()::level,
                 record);
         EventLoop control = components.links().control();

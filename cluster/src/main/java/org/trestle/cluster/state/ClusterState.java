@@ -27,8 +27,10 @@ import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.TableCatalog;
@@ -244,11 +246,21 @@ public final class ClusterState implements StateMachine {
         return lowestLevel.get(nodes.members(), tables.table(ReplicatedStateMemoryBudget.TABLE));
     }
 
-    /**
-     * Returns a change that records the member's memory limit and feature level. The change also deletes the rows of
-     * removed members. Returns null if all these rows are already up to date.
-     */
+    /** Returns the member's site, and whether it is a witness. */
+    public Placement placementOf(NodeId member) {
+        return Sites.decode(tables.table(Sites.TABLE).get(Sites.key(member)));
+    }
+
+    /** Like {@link #memberRowsChange(NodeId, long, Placement)}, for a member without a site label. */
     public @Nullable Change memberRowsChange(NodeId member, long bytes) {
+        return memberRowsChange(member, bytes, Placement.NONE);
+    }
+
+    /**
+     * Returns a change that records the member's memory limit, feature level and placement. The change also deletes the
+     * rows of removed members. Returns null if all these rows are already up to date.
+     */
+    public @Nullable Change memberRowsChange(NodeId member, long bytes, Placement placement) {
         SortedRows rows = tables.table(ReplicatedStateMemoryBudget.TABLE);
         Row known = rows.get(ReplicatedStateMemoryBudget.key(member));
         Change.Builder change = Change.of();
@@ -260,10 +272,15 @@ public final class ClusterState implements StateMachine {
                     ReplicatedStateMemoryBudget.row(bytes));
         }
         changed |= FeatureLevel.record(change, rows, member, FeatureLevel.CURRENT);
+        if (!placement.equals(placementOf(member))) {
+            Sites.record(change, member, placement);
+            changed = true;
+        }
         for (NodeId gone : nodes.removed()) {
             for (String key : List.of(
                     ReplicatedStateMemoryBudget.key(gone),
                     FeatureLevel.key(gone),
+                    Sites.key(gone),
                     StandbySelector.key(gone),
                     StandbySelector.acceptsReplicasKey(gone))) {
                 if (rows.get(key) != null) {

@@ -15,13 +15,14 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.Tables;
 
 /**
  * Chooses a node's standby, which takes over the node's sessions if it is lost. The standby is the next member in ID
- * order that is up and accepts session replicas, and is kept as long as it qualifies. The choice is stored in a
+ * order that is up and accepts session replicas, in another site if possible. It is kept as long as it qualifies. The choice is stored in a
  * replicated table, so all nodes use the same standby when the node's epoch ends. No standby is chosen while any member
  * is below {@link FeatureLevel#STANDBY}.
  */
@@ -98,21 +99,47 @@ public final class StandbySelector implements StandbyAssignment {
             return null;
         }
         Standby current = standby;
-        if (current != null && acceptsReplicas(current.node()) && epochs.epoch(current.node()) == current.epoch()) {
-            return current;
-        }
-        return candidates().findFirst().orElse(null);
+        Standby best = candidates().findFirst().orElse(null);
+        boolean qualifies = current != null
+                && acceptsReplicas(current.node())
+                && epochs.epoch(current.node()) == current.epoch()
+                && (!isNeighbor(current.node()) || best == null || isNeighbor(best.node()));
+        return qualifies ? current : best;
     }
 
-    /** Returns the other members that accept replicas, in the order of their IDs, starting after this node. */
+    /**
+     * Returns the other members that accept replicas. Those of other sites come first, and among them the one that has
+     * the same rank in its site as this node, so that two nodes of a site do not share a standby. Otherwise they are in
+     * the order of their IDs, starting after this node.
+     */
     private Stream<Standby> candidates() {
         NodeId own = self.get();
+        long ownRank = rankInSite(own);
         return state.members().stream()
                 .map(MemberRecord::id)
                 .filter(node -> !node.equals(own) && acceptsReplicas(node))
-                .sorted(Comparator.comparing((NodeId node) -> node.compareTo(own) < 0)
+                .sorted(Comparator.comparing(this::isNeighbor)
+                        .thenComparing(node -> rankInSite(node) != ownRank)
+                        .thenComparing(node -> node.compareTo(own) < 0)
                         .thenComparing(Comparator.naturalOrder()))
                 .map(this::current);
+    }
+
+    /** Returns whether the member is in this node's site. */
+    private boolean isNeighbor(NodeId member) {
+        return shareSite(self.get(), member);
+    }
+
+    private boolean shareSite(NodeId one, NodeId other) {
+        return Placement.isSameSite(
+                state.placementOf(one).site(), state.placementOf(other).site());
+    }
+
+    /** Returns how many members of the same site have a lower ID. */
+    private long rankInSite(NodeId member) {
+        return state.members().stream()
+                .filter(other -> other.id().compareTo(member) < 0 && shareSite(member, other.id()))
+                .count();
     }
 
     @Override
@@ -136,6 +163,7 @@ public final class StandbySelector implements StandbyAssignment {
     private boolean acceptsReplicas(NodeId node) {
         SortedRows rows = state.tables().table(ReplicatedStateMemoryBudget.TABLE);
         return state.epochs().up(node)
+                && !state.placementOf(node).witness()
                 && (FeatureLevel.of(rows.get(FeatureLevel.key(node))) < Cluster.LEVEL_DURABLE_STANDBY
                         || current(node).equals(read(rows.get(acceptsReplicasKey(node)))));
     }

@@ -4,6 +4,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.node.ClusterSettings;
 import org.trestle.runtime.config.ConfigurationException;
@@ -13,9 +14,15 @@ import org.trestle.runtime.ports.ListenAddresses;
 import org.trestle.runtime.ports.PortCheck;
 import org.trestle.runtime.shell.ConsoleException;
 
-/** The cluster's timing options, {@code trestle.cluster}. */
+/** The cluster's options, {@code trestle.cluster}, and the node's site. */
 public record ClusterConfig(
-        Duration election, Duration heartbeat, Duration lease, Duration request, Duration submit, Duration diskStall) {
+        Duration election,
+        Duration heartbeat,
+        Duration lease,
+        Duration request,
+        Duration submit,
+        Duration diskStall,
+        Placement placement) {
     private static final Duration MIN_DURATION = Duration.ofMillis(5);
     private static final Duration MAX_DURATION = Duration.ofMinutes(5);
 
@@ -26,7 +33,8 @@ public record ClusterConfig(
                 options.duration("trestle.cluster.lease", MIN_DURATION, MAX_DURATION),
                 options.duration("trestle.cluster.request", MIN_DURATION, MAX_DURATION),
                 options.duration("trestle.cluster.submit", MIN_DURATION, MAX_DURATION),
-                options.duration("trestle.cluster.disk-stall", Duration.ofSeconds(1), MAX_DURATION));
+                options.duration("trestle.cluster.disk-stall", Duration.ofSeconds(1), MAX_DURATION),
+                new Placement(options.site(), options.flag("trestle.cluster.witness")));
         if (cluster.heartbeat().multipliedBy(3).compareTo(cluster.election()) > 0) {
             throw options.invalid("trestle.cluster.election", "at least three times trestle.cluster.heartbeat");
         }
@@ -48,13 +56,15 @@ public record ClusterConfig(
         LogTuning tuning = new LogTuning(election, heartbeat, request, submit, LogTuning.LAN.pending());
         try {
             return new ClusterSettings(
-                    node.data(),
-                    node.node().name(),
-                    new InetSocketAddress(node.listen().address(), node.listen().cluster()),
-                    node.node().cluster(),
-                    node.node().client(),
-                    tuning,
-                    lease);
+                            node.data(),
+                            node.node().name(),
+                            new InetSocketAddress(
+                                    node.listen().address(), node.listen().cluster()),
+                            node.node().cluster(),
+                            node.node().client(),
+                            tuning,
+                            lease)
+                    .withPlacement(placement);
         } catch (IllegalArgumentException failure) {
             throw new ConsoleException(failure.getMessage() + " (trestle.node.name)", failure);
         }

@@ -19,6 +19,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Placement;
 
 /**
  * Reads individual configuration options. An error names the file, line, option, value and expected value. Each
@@ -97,6 +98,18 @@ public final class Options {
 
     public @Nullable String textOrNull(String name) throws ConfigurationException {
         return isNull(name) ? null : text(name);
+    }
+
+    /** Returns the site label of this node, edge or call bridge, or an empty string if it has none. */
+    public String site() throws ConfigurationException {
+        String name = "trestle.site";
+        String site = isNull(name)
+                ? ""
+                : read(name, "a string", () -> config.getString(name)).strip();
+        if (!site.isEmpty() && !Placement.isSiteLabel(site)) {
+            throw invalid(name, "null, or " + Placement.SITE_SYNTAX);
+        }
+        return site;
     }
 
     /** Returns a path. A relative path is resolved against the directory of the file that sets it. */

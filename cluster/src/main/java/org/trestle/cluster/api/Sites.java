@@ -1,0 +1,84 @@
+package org.trestle.cluster.api;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sites of a cluster's members, and the site that should have the leader. Each member records its own placement
+ * before it is declared up, so a member that has never been up has none. Thread-safe.
+ */
+public final class Sites {
+    /** The table of the rows. They belong to one cluster, so backups do not restore them. */
+    public static final String TABLE = "cluster";
+
+    private static final String PLACEMENT = "placement/";
+    private static final String PREFERRED = "preferred-site";
+    private static final String WITNESS = " witness";
+
+    private final Tables tables;
+
+    public Sites(Tables tables) {
+        this.tables = tables;
+    }
+
+    public Placement placementOf(NodeId member) {
+        return decode(tables.get(TABLE, key(member)));
+    }
+
+    /** Returns the member's site label, or an empty string if it has none. */
+    public String siteOf(NodeId member) {
+        return placementOf(member).site();
+    }
+
+    public boolean isWitness(NodeId member) {
+        return placementOf(member).witness();
+    }
+
+    /** Orders the members of {@code site} before all others. Without a label, all members are equal. */
+    public Comparator<NodeId> nearestTo(String site) {
+        return Comparator.comparing(member -> !Placement.isSameSite(site, siteOf(member)));
+    }
+
+    /** Returns the site that should have the leader, or an empty string if any site may. */
+    public String preferred() {
+        return text(tables.get(TABLE, PREFERRED));
+    }
+
+    /** Sets the site that should have the leader. An empty string removes the preference. */
+    public CompletionStage<Void> prefer(String site) {
+        Change.Builder change = site.isEmpty()
+                ? Change.of().delete(TABLE, PREFERRED)
+                : Change.of().put(TABLE, PREFERRED, encode(new Placement(site, false)));
+        return tables.commit(change.build()).thenAccept(outcome -> {});
+    }
+
+    /** Adds a write of the member's placement to the change. */
+    public static Change.Builder record(Change.Builder change, NodeId member, Placement placement) {
+        return placement.equals(Placement.NONE)
+                ? change.delete(TABLE, key(member))
+                : change.put(TABLE, key(member), encode(placement));
+    }
+
+    /** Returns the key of the row that holds the member's placement. */
+    public static String key(NodeId member) {
+        return PLACEMENT + member;
+    }
+
+    /** Parses the row that holds a member's placement. A row in an unknown format counts as missing. */
+    public static Placement decode(@Nullable Row row) {
+        String text = text(row);
+        boolean witness = text.endsWith(WITNESS);
+        String site = witness ? text.substring(0, text.length() - WITNESS.length()) : text;
+        return new Placement(Placement.isSiteLabel(site) ? site : "", witness);
+    }
+
+    private static byte[] encode(Placement placement) {
+        return (placement.site() + (placement.witness() ? WITNESS : "")).getBytes(StandardCharsets.US_ASCII);
+    }
+
+    private static String text(@Nullable Row row) {
+        return row == null ? "" : new String(row.value(), StandardCharsets.US_ASCII);
+    }
+}
