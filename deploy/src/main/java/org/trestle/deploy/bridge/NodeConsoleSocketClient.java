@@ -12,16 +12,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /** Runs console commands directly over a node's socket, which avoids starting a process for each command. */
-final class NodeConsoleSocketClient {
+public final class NodeConsoleSocketClient {
     private static final int MAX_FRAME_BYTES = 16 << 20;
 
     private NodeConsoleSocketClient() {}
 
     /** The output of a command, and whether its exit status was 0. */
-    record Answer(boolean success, String text) {}
+    public record Answer(boolean success, String text) {}
 
     /** Runs a command. Throws if no node with this data directory answers. */
-    static Answer execute(Path directory, String... words) throws IOException {
+    public static Answer execute(Path directory, String... words) throws IOException {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(directory.resolve("admin.sock")));
             send(channel, words);

@@ -47,6 +47,7 @@ public final class LoadGenerator implements AutoCloseable {
     private static final int TIMEOUT_SECONDS = 120;
     private static final int LOGINS_TIMEOUT_SECONDS = 900;
     private static final int POLL_MILLIS = 20;
+    private static final int LOOPBACK_NETWORK = 127;
     private static final int HOSTS_PER_NETWORK = 250;
     /**
      * Caches the SCRAM salted passwords, as real clients do, so that a repeated login does not run the key derivation
@@ -58,6 +59,7 @@ public final class LoadGenerator implements AutoCloseable {
             1, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     private final EventLoop loop = group.next();
     private final SslContext tls;
+    private final int clientNetwork;
     private final List<ResumableClient> clients = new ArrayList<>();
     private final CompletableFuture<Void> failure = new CompletableFuture<>();
     private final AtomicInteger retries = new AtomicInteger();
@@ -66,6 +68,12 @@ public final class LoadGenerator implements AutoCloseable {
     private volatile boolean retriesRefusals;
 
     public LoadGenerator() throws IOException {
+        this(LOOPBACK_NETWORK);
+    }
+
+    /** @param clientNetwork the first byte of the clients' addresses, which must be local ones */
+    public LoadGenerator(int clientNetwork) throws IOException {
+        this.clientNetwork = clientNetwork;
         tls = SslContextBuilder.forClient()
                 .trustManager(InsecureTrustManagerFactory.INSTANCE)
                 .endpointIdentificationAlgorithm(null)
@@ -89,7 +97,8 @@ public final class LoadGenerator implements AutoCloseable {
         for (int i = 0; i < count; i++) {
             int number = clients.size() + i;
             int network = number / HOSTS_PER_NETWORK;
-            String source = "127." + (1 + network / 256) + "." + network % 256 + "." + (1 + number % HOSTS_PER_NETWORK);
+            String source = clientNetwork + "." + (1 + network / 256) + "." + network % 256 + "."
+                    + (1 + number % HOSTS_PER_NETWORK);
             added.add(new ResumableClient(
                     this, endpoints.get(i % endpoints.size()), new InetSocketAddress(source, 0), number, fast));
         }

@@ -1,0 +1,153 @@
+package org.trestle.deploy.bench.sites;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.trestle.deploy.bench.ResourceUsage;
+import org.trestle.deploy.bench.client.LoadGenerator;
+import org.trestle.deploy.bench.client.ResumableClient;
+import org.trestle.deploy.bench.client.TrafficDriver;
+import org.trestle.deploy.bench.client.TrafficMeasurement;
+import org.trestle.deploy.bench.sites.SiteNetwork.Host;
+
+/** Sends messages in rooms that span both sites, at a low rate and at saturation. */
+final class SitesWorkload {
+    static final int LIGHT_RATE = 100;
+
+    private static final Duration SETTLE = Duration.ofSeconds(2);
+    private static final int PARALLEL_OPENINGS = 100;
+
+    private final SiteNetwork network;
+    private final SiteCluster cluster;
+    private final LoadGenerator generator;
+    private final TrafficDriver driver;
+    private int senders;
+
+    // These two fields are confined to the generator's event loop.
+    private final Map<Direction, List<Long>> delayNanos = new HashMap<>();
+    private String leaderSite = "";
+
+    /** Whether the sender and the recipient of a message are in the leader's site. */
+    record Direction(boolean fromLeaderSite, boolean toLeaderSite) {}
+
+    record Delay(double medianMillis, double p99Millis) {}
+
+    /**
+     * The results at one round-trip time.
+     *
+     * @param delayLineCores the CPU usage of the delay line at saturation
+     * @param terms the number of Raft terms that began during the measurement
+     */
+    record Result(
+            int roundTripMillis,
+            double pingMillis,
+            Map<Direction, Delay> delays,
+            TrafficMeasurement saturated,
+            double delayLineCores,
+            String leader,
+            long terms) {
+        double messagesPerSecond() {
+            return saturated.messages() / saturated.cpu().seconds();
+        }
+    }
+
+    SitesWorkload(SiteNetwork network, SiteCluster cluster, LoadGenerator generator) {
+        this.network = network;
+        this.cluster = cluster;
+        this.generator = generator;
+        this.driver = new TrafficDriver(generator, cluster.processes());
+    }
+
+    /** Logs the clients in and opens their rooms. */
+    void open(int roomCount) throws IOException {
+        int size = cluster.servers().size();
+        senders = roomCount * size;
+        generator.retryRefusedStanzas(true);
+        List<ResumableClient> clients = generator.login(cluster.endpoints(), senders);
+        List<SpanningRoom> rooms = new ArrayList<>();
+        generator.run(() -> {
+            for (int i = 0; i < roomCount; i++) {
+                rooms.add(
+                        new SpanningRoom(i, clients.subList(i * size, (i + 1) * size), this::record, generator::fail));
+            }
+        });
+        generator.forEach(roomCount, PARALLEL_OPENINGS, i -> rooms.get(i).open(), "the opening of the rooms");
+        // Consecutive messages are sent in different rooms, and their sites alternate.
+        for (int round = 0; round < size; round++) {
+            for (int i = 0; i < roomCount; i++) {
+                driver.add(List.of(rooms.get(i).senders().get((i + round) % size)));
+            }
+        }
+    }
+
+    private void record(int sender, int recipient, long nanos) {
+        if (!leaderSite.isEmpty()) {
+            delayNanos
+                    .computeIfAbsent(
+                            new Direction(isInLeaderSite(sender), isInLeaderSite(recipient)), key -> new ArrayList<>())
+                    .add(nanos);
+        }
+    }
+
+    private boolean isInLeaderSite(int server) {
+        return cluster.servers().get(server).site().equals(leaderSite);
+    }
+
+    void warmUp(Duration time) throws IOException {
+        driver.saturate(senders);
+        generator.pause(time);
+        driver.drain();
+    }
+
+    /** Measures the light load for half of {@code seconds}, and saturation for {@code seconds}. */
+    Result measure(int roundTripMillis, int seconds) throws IOException {
+        network.setRoundTrip(Duration.ofMillis(roundTripMillis));
+        List<Host> servers = cluster.servers();
+        double ping = network.ping(servers.get(0), servers.get(1));
+        SiteCluster.Leader leader = cluster.leader();
+        Map<Direction, Delay> delays = measureLightLoad(leader.host().site(), Duration.ofMillis(500L * seconds));
+
+        driver.saturate(senders);
+        generator.pause(SETTLE);
+        List<Long> delayLine = List.of(network.delayProcess());
+        long microsBefore = ResourceUsage.of(delayLine).cpuMicros();
+        TrafficMeasurement saturated = driver.measure(seconds);
+        double micros = ResourceUsage.of(delayLine).cpuMicros() - microsBefore;
+        driver.drain();
+        return new Result(
+                roundTripMillis,
+                ping,
+                delays,
+                saturated,
+                micros / saturated.cpu().clockMicros(),
+                leader.host().name(),
+                cluster.leader().term() - leader.term());
+    }
+
+    private Map<Direction, Delay> measureLightLoad(String site, Duration time) throws IOException {
+        driver.pace(LIGHT_RATE);
+        generator.pause(SETTLE);
+        generator.run(() -> {
+            delayNanos.clear();
+            leaderSite = site;
+        });
+        generator.pause(time);
+        driver.drain();
+        return generator.call(() -> {
+            leaderSite = "";
+            Map<Direction, Delay> delays = new HashMap<>();
+            delayNanos.forEach((direction, nanos) -> {
+                nanos.sort(null);
+                delays.put(direction, new Delay(percentileMillis(nanos, 0.5), percentileMillis(nanos, 0.99)));
+            });
+            return delays;
+        });
+    }
+
+    private static double percentileMillis(List<Long> sortedNanos, double share) {
+        return sortedNanos.get((int) Math.ceil(share * sortedNanos.size()) - 1) / 1e6;
+    }
+}
