@@ -184,4 +184,30 @@ final class FailoverRaceTest extends ArchiveFixture {
         cluster.settle();
         assertEquals(cluster.node(2).id, cluster.node(0).standbys.standbyOf(cluster.node(0).id));
     }
+
+    @Test
+    void aReplicaFollowsTheLogUntilItIsHandedOver() throws Exception {
+        String id = enabled(bob);
+        await(cluster.node(1).standbys.setAcceptsReplicas(false));
+        cluster.settleAll();
+        TestCluster.Node standby = cluster.node(2);
+        assertEquals(standby.id, standby.standbys.standbyOf(cluster.node(0).id));
+        standby.jammed(true); // The handover waits for the last frames of the lost node.
+        loseNode(1);
+        alice.chat(bob.jid, "before the move");
+        cluster.settleAll();
+        bob.resuming(cluster.node(0), new Peer(cluster.loop(), (BareJid) bob.jid.bare()), id, 0);
+        FederatedNetwork.awaitCondition(
+                "the session has moved", () -> standby.directory.waiting().isEmpty());
+        alice.chat(bob.jid, "during the move");
+        cluster.settleAll();
+        loseNode(0);
+        standby.jammed(false);
+        cluster.settleAll();
+
+        Peer resumed = resumed(bob, 2, id, 0, 0);
+        resumed.expectMessage("before the move");
+        resumed.expectMessage("during the move");
+        resumed.expectNothing();
+    }
 }

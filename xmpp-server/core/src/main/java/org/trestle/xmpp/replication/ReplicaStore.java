@@ -362,13 +362,7 @@ final class ReplicaStore implements SessionReplicas {
                 local.lifecycle().whenRestored(() -> handOver(moveId, local, committed));
             });
         } else if (before.waiting() && source != null) {
-            SessionReplica replica = replicas.get(session);
-            if (replica != null) {
-                synchronized (replica) {
-                    replica.stopFollowingLog(
-                            directory.appliedIndex()); // The new node now derives room stanzas from the log itself.
-                }
-            }
+            // The replica follows the log until it is handed over, because the new node may fail before that.
             handOverWhenDrained(session, new Departure(moveId, directory.appliedIndex(), source, committed));
         } else {
             handoverFuture(moveId).completeExceptionally(unknownSession());
