@@ -341,4 +341,24 @@ final class HandoverTest extends ReplicatedClusterFixture {
         cluster.declareLost(cluster.node(0));
         assertNull(alice.ended());
     }
+
+    @Test
+    void aShutdownWaitsForASessionThatIsMovingToTheNode() throws Exception {
+        String id = enabled(alice);
+        alice.breakConnection();
+        bob.chat(alice.jid, "queued");
+        TestCluster.Node stopping = cluster.node(2);
+        cluster.log().stall(stopping.id);
+        alice.resuming(stopping, new Peer(cluster.loop(), BareJid.of("alice@" + TestCluster.DOMAIN)), id, 0);
+        until(() -> cluster.log().held(stopping.id) == 1);
+
+        CompletableFuture<Void> done = evacuation(2).handOverForShutdown().toCompletableFuture();
+        assertFalse(done.isDone());
+        cluster.log().release(stopping.id);
+        until(done::isDone);
+        assertNotEquals(stopping.id, ofAlice().node());
+        loseNode(2);
+
+        resumed(alice, 1, id, 0, 0).expectMessage("queued");
+    }
 }

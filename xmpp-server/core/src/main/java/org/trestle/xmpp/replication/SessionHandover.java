@@ -256,9 +256,9 @@ public final class SessionHandover {
         return (int) orphaned.values().stream().filter(this::isUnchanged).count();
     }
 
-    /** Returns whether a peer may still need this node to restore a session. */
+    /** Returns whether a session is moving to this node, or a peer may still need this node to restore one. */
     public boolean isInProgress() {
-        return !inFlight.isEmpty() || !outgoingMoves.isEmpty();
+        return migration.hasIncoming() || !inFlight.isEmpty() || !outgoingMoves.isEmpty();
     }
 
     /**

@@ -85,6 +85,11 @@ final class SessionMigration implements RemoteResumption {
         return incoming.containsKey(session);
     }
 
+    /** Returns whether any session is moving here, including those whose move this node has not applied yet. */
+    boolean hasIncoming() {
+        return !incoming.isEmpty();
+    }
+
     /** Runs {@code task} after a short delay, for retries. */
     private <T> CompletionStage<T> retryShortly(Supplier<? extends CompletionStage<T>> task) {
         CompletableFuture<T> result = new CompletableFuture<>();
