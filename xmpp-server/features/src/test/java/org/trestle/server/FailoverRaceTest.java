@@ -6,8 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.xmpp.route.bus.FrameType;
@@ -209,5 +213,52 @@ final class FailoverRaceTest extends ArchiveFixture {
         resumed.expectMessage("before the move");
         resumed.expectMessage("during the move");
         resumed.expectNothing();
+    }
+
+    @Test
+    void aLateSnapshotOfThePreviousNodeDoesNotReplaceTheNewReplica() throws Exception {
+        List<ByteBuf> delayed = recordReplication(0);
+        String id = enabled(alice);
+        loseNode(0);
+        Peer moved = resumed(alice, 2, id, 0, 0);
+        cluster.settleAll();
+        receiveAgain(delayed, 0, 1);
+        sendDirectly(moved, "acknowledged");
+        assertEquals(1, await(moved.safe()));
+        loseNode(2);
+
+        resumed(alice, 1, id, 0, 1);
+    }
+
+    @Test
+    void aLateSnapshotOfThePreviousNodeDoesNotReplaceTheSessionOfARecoveredNode() throws Exception {
+        List<ByteBuf> delayed = recordReplication(0);
+        String id = enabled(alice);
+        Peer moved = resumed(alice, 1, id, 0, 0);
+        sendDirectly(moved, "acknowledged");
+        assertEquals(1, await(moved.safe()));
+        cluster.node(1).serve(false);
+        cluster.settle();
+        cluster.node(1).recover();
+        receiveAgain(delayed, 0, 1);
+
+        resumed(alice, 1, id, 0, 1);
+    }
+
+    /** Returns a list that collects copies of the replication frames that the node sends from now on. */
+    private List<ByteBuf> recordReplication(int node) {
+        List<ByteBuf> copies = new CopyOnWriteArrayList<>();
+        cluster.node(node).dropsFrames = frame -> {
+            if (FrameType.isReplication(frame)) {
+                copies.add(Unpooled.copiedBuffer(frame));
+            }
+            return false;
+        };
+        return copies;
+    }
+
+    private void receiveAgain(List<ByteBuf> frames, int from, int to) {
+        assertFalse(frames.isEmpty());
+        frames.forEach(frame -> cluster.node(to).receiveDelayed(cluster.node(from).id, frame));
     }
 }

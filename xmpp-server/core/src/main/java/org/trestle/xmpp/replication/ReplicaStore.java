@@ -155,6 +155,10 @@ final class ReplicaStore implements SessionReplicas {
                 SessionReplica.unknown().applyRecord(frame);
                 continue;
             }
+            SessionReplica snapshot = kind == SNAPSHOT ? SessionReplica.read(frame.skipBytes(1)) : null;
+            if (snapshot != null && isLate(from, session, snapshot)) {
+                continue;
+            }
             if (!outdated.isEmpty()) {
                 outdated.remove(session);
             }
@@ -162,9 +166,8 @@ final class ReplicaStore implements SessionReplicas {
                 frame.skipBytes(1);
                 replicas.remove(session);
                 ended.remove(session);
-            } else if (kind == SNAPSHOT) {
-                frame.skipBytes(1);
-                applySnapshot(from, session, SessionReplica.read(frame));
+            } else if (snapshot != null) {
+                applySnapshot(from, session, snapshot);
             } else {
                 SessionReplica replica = replicas.get(session);
                 SessionReplica target = replica == null ? SessionReplica.unknown() : replica;
@@ -174,6 +177,24 @@ final class ReplicaStore implements SessionReplicas {
                 replicas.changed(session);
             }
         }
+    }
+
+    /**
+     * Returns whether a snapshot is from a previous node of the session, and this node has newer state. The directory alone
+     * cannot tell, because a new node's snapshot may arrive before this node has applied the move.
+     */
+    private boolean isLate(NodeId from, String session, SessionReplica snapshot) {
+        NodeId source = sources.getOrDefault(session, from);
+        Binding binding = source.equals(from) ? null : binding(snapshot, session);
+        if (binding == null || binding.node().equals(from)) {
+            return false;
+        }
+        if (source.equals(cluster.self()) && binding.waiting() && endpoints.get(session) != null) {
+            return true; // This node has recovered from fencing, and the session continues from its local object.
+        }
+        SessionReplica current = replicas.get(session);
+        return current != null
+                && SessionReplicaConverter.moveIndex(snapshot) < SessionReplicaConverter.moveIndex(current);
     }
 
     private void applySnapshot(NodeId from, String session, SessionReplica snapshot) {

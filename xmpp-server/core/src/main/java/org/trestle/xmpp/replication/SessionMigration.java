@@ -9,6 +9,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,9 +56,13 @@ final class SessionMigration implements RemoteResumption {
      * A session whose migration to this node is in progress.
      *
      * @param arrived completes with its directory entry when this node has applied a move of the session to itself
+     * @param moveIndex the log index of that move
      */
     private record IncomingSession(
-            ClientSession session, CompletableFuture<Binding> arrived, CompletableFuture<SessionReplica> replica) {}
+            ClientSession session,
+            CompletableFuture<Binding> arrived,
+            AtomicLong moveIndex,
+            CompletableFuture<SessionReplica> replica) {}
 
     private final Sessions sessions;
     private final Cluster cluster;
@@ -156,7 +161,8 @@ final class SessionMigration implements RemoteResumption {
             Supplier<CompletionStage<Optional<Binding>>> move) {
         ClientSession session =
                 sessions.create(knownBinding.session(), jid(knownBinding), stream, SessionLifecycle.Phase.RESTORING);
-        IncomingSession now = new IncomingSession(session, new CompletableFuture<>(), new CompletableFuture<>());
+        IncomingSession now =
+                new IncomingSession(session, new CompletableFuture<>(), new AtomicLong(), new CompletableFuture<>());
         if (incoming.putIfAbsent(session.id(), now) != null) {
             return CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
@@ -171,7 +177,12 @@ final class SessionMigration implements RemoteResumption {
                 .thenCompose(moved -> moved.isEmpty()
                         ? CompletableFuture.completedFuture(null)
                         : now.replica.thenApply(replica -> (Runnable) () -> SessionReplicaConverter.restore(
-                                session, replica, moved.get(), acknowledged, sessions.sessionContext())))
+                                session,
+                                replica,
+                                moved.get(),
+                                now.moveIndex.get(),
+                                acknowledged,
+                                sessions.sessionContext())))
                 .whenComplete((restore, failed) -> session.onLoop(() -> {
                     incoming.remove(session.id());
                     endpoints.setExpected(session.id(), false);
@@ -287,6 +298,7 @@ final class SessionMigration implements RemoteResumption {
         IncomingSession now = incoming.get(after.session());
         if (now != null) {
             boolean isRecovered = endpoints.get(after.session()) != null;
+            now.moveIndex.set(cluster.directory().appliedIndex());
             now.arrived.complete(after);
             sessions.register(now.session);
             sessions.sessionContext().failover().releaseBuffered(after);

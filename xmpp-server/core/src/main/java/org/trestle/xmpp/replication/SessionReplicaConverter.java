@@ -8,13 +8,27 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.SessionAttribute;
+import org.trestle.xmpp.session.SessionAttributes;
 import org.trestle.xmpp.session.SessionContext;
 import org.trestle.xmpp.session.SessionLifecycle;
 import org.trestle.xmpp.sm.ResumableStream;
 
-/** Converts between a live session and its {@link SessionReplica}. All methods run on the session's event loop. */
+/** Converts between a live session and its {@link SessionReplica}. Methods with a session run on its event loop. */
 final class SessionReplicaConverter {
+    /** The log index of the move that brought the session to its node, or 0 if it has never moved. */
+    private static final SessionAttribute<Long> MOVE_INDEX =
+            SessionAttribute.of("move-index", 0L, Long::valueOf, String::valueOf);
+
     private SessionReplicaConverter() {}
+
+    /** Returns a number that is higher for the replicas of a session's later nodes. Thread-safe. */
+    static long moveIndex(SessionReplica replica) {
+        SessionAttributes attributes = new SessionAttributes();
+        synchronized (replica) {
+            attributes.putEntries(replica.state().attributes());
+        }
+        return attributes.get(MOVE_INDEX);
+    }
 
     /** Returns the part of the session's state that rarely changes. */
     static SessionState state(ClientSession session) {
@@ -49,18 +63,21 @@ final class SessionReplicaConverter {
      * Restores a session that has moved to this node.
      *
      * @param binding the session's directory entry after the move
+     * @param moveIndex the log index of the move
      * @param acknowledged the number of stanzas that the client reports as received, or null if it is not connected
      */
     static void restore(
             ClientSession session,
             SessionReplica replica,
             Binding binding,
+            long moveIndex,
             @Nullable Integer acknowledged,
             SessionContext context) {
         SessionState state = replica.state();
         Set<String> entries = new HashSet<>(state.attributes());
         session.query(ResumableStream.resumedQuery(SessionUrlParameterCodec.remove(entries), session.query()));
         session.attributes().putEntries(entries);
+        session.attributes().put(MOVE_INDEX, moveIndex);
         session.attributes().put(SessionAttribute.ROSTER_VERSION, state.rosterVersion());
         session.attributes().put(SessionAttribute.MOTD_SENT, state.motdSent());
         session.presenceState().restore(state.presence(), state.directed(), binding);
