@@ -245,6 +245,23 @@ final class FailoverRaceTest extends ArchiveFixture {
         resumed(alice, 1, id, 0, 1);
     }
 
+    @Test
+    void theStandbyReroutesTheMessagesOfAnEndedSessionWhoseNodeFailsBeforeItHasStoredThem() throws Exception {
+        enabled(bob);
+        alice.chat(bob.jid.bare(), "unacknowledged");
+        bob.expectMessage("unacknowledged");
+        cluster.timers.advance(Duration.ofMillis(100)); // The sender's node learns that the message is replicated.
+        cluster.settleAll();
+        cluster.log().stall(cluster.node(1).id);
+        Peer next = cluster.node(2).client("bob", "b");
+        cluster.settleAll();
+        loseNode(1);
+        cluster.settleAll();
+
+        next.available(0).expectMessage("unacknowledged");
+        next.expectNothing();
+    }
+
     /** Returns a list that collects copies of the replication frames that the node sends from now on. */
     private List<ByteBuf> recordReplication(int node) {
         List<ByteBuf> copies = new CopyOnWriteArrayList<>();

@@ -259,6 +259,10 @@ final class SharedLog {
                 CompletableFuture<Long> done = new CompletableFuture<>();
                 if (cut.contains(self)) {
                     done.completeExceptionally(new ClusterUnavailableException("no quorum"));
+                } else if (stalled.containsKey(self) && !stalled.get(self).isEmpty()) {
+                    // As in the real log, a barrier does not overtake the node's earlier commands.
+                    List<Held> held = stalled.get(self);
+                    return held.get(held.size() - 1).result.thenCompose(reply -> barrier());
                 } else {
                     long index = entries.size();
                     Waiting wait = new Waiting(index, new CompletableFuture<>());

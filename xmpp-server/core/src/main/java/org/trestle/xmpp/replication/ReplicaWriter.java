@@ -97,6 +97,16 @@ final class ReplicaWriter implements StreamManagementReplication {
     }
 
     @Override
+    public void stopAfterRerouting(Runnable reroute) {
+        boolean hasReplica = isWriting();
+        switchOff();
+        reroute.run();
+        if (hasReplica) {
+            replicator.deleteReplicaWhenSafe(session);
+        }
+    }
+
+    @Override
     public void suspend() {
         switchOff();
         soleCopies.forEach(each ->

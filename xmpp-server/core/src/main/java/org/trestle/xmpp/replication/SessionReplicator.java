@@ -330,6 +330,14 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         nextRecord(session).writeByte(ReplicaStore.DELETE);
     }
 
+    /**
+     * Deletes the session's replica when what this node has submitted and sent so far is committed and acknowledged. If the
+     * commit fails, the replica stays until this node is declared lost, or until the standby's next cleanup.
+     */
+    void deleteReplicaWhenSafe(ClientSession session) {
+        cluster.tables().barrier().thenRun(() -> barrier.await(() -> session.onLoop(() -> deleteReplica(session))));
+    }
+
     @Override
     public void whenSafe(Endpoint endpoint, Runnable task) {
         if (hasStandby()) {

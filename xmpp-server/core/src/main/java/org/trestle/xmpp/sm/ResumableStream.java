@@ -9,6 +9,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.time.Timers;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
@@ -473,9 +474,17 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             replication.drainBuffered();
             return;
         }
-        replication.stop();
         List<UnacknowledgedQueue.SentStanza> left = new ArrayList<>(unacknowledged.drain());
         left.addAll(replication.drainBuffered());
+        if (left.stream().anyMatch(sent -> sent.stanza() instanceof Message && !sent.copy())) {
+            replication.stopAfterRerouting(() -> reroute(left));
+        } else {
+            replication.stop();
+            reroute(left);
+        }
+    }
+
+    private void reroute(List<UnacknowledgedQueue.SentStanza> left) {
         for (UnacknowledgedQueue.SentStanza sent : left) {
             shared.failover()
                     .rerouteUnacknowledged(sent.stanza(), sent.copy(), sent.at(), sent.position(), session.id());

@@ -19,6 +19,12 @@ public interface StreamManagementReplication extends SessionReplication {
     /** Ends replication and deletes the replica. */
     void stop();
 
+    /**
+     * Ends replication, and runs {@code reroute} for the ended session's unacknowledged messages. The replica is deleted only
+     * when they have reached other nodes or the log, so that the standby reroutes them if this node fails first.
+     */
+    void stopAfterRerouting(Runnable reroute);
+
     /** Returns whether the session's changes are being replicated. */
     boolean isReplicated();
 
