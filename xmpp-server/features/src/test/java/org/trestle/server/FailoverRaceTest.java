@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
@@ -260,6 +261,26 @@ final class FailoverRaceTest extends ArchiveFixture {
 
         next.available(0).expectMessage("unacknowledged");
         next.expectNothing();
+    }
+
+    @Test
+    void anInitialPresenceWhoseCommitTimesOutStillDeliversTheOfflineMessages() throws Exception {
+        bobLeaves();
+        alice.chat(bob.jid, "offline");
+        cluster.settleAll();
+        TestCluster.Node node = cluster.node(1);
+        Peer next = node.client("bob", "b");
+        cluster.settleAll();
+        cluster.log().stall(node.id);
+        next.send(Presence.of(Presence.Type.AVAILABLE, null, null));
+        FederatedNetwork.awaitCondition(
+                "the presence is submitted", () -> cluster.log().held(node.id) == 1);
+        cluster.log().timeOut(node.id);
+        cluster.settleAll();
+        cluster.log().release(node.id);
+
+        next.expectPresence(Presence.Type.AVAILABLE, next.jid);
+        next.expectMessage("offline");
     }
 
     /** Returns a list that collects copies of the replication frames that the node sends from now on. */

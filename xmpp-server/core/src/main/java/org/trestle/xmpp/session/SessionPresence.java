@@ -146,7 +146,14 @@ public final class SessionPresence {
     }
 
     private CompletionStage<Void> publish(Presence sent, byte[] attributes) {
-        CompletionStage<Void> written = sessions.publish(session, attributes);
+        // Clients do not repeat a presence after an error, and would stay unavailable. The update is idempotent, so
+        // retry once.
+        CompletionStage<Void> written = sessions.publish(session, attributes)
+                .exceptionallyComposeAsync(
+                        failure -> session.isClosed() || session.willResend()
+                                ? CompletableFuture.failedFuture(failure)
+                                : sessions.publish(session, published),
+                        session::onLoop);
         session.pending(sent, written);
         return written;
     }
