@@ -154,6 +154,11 @@ final class Guarantee {
                 && (isUnarchived ? isJustBeforeAFailure(send) : hasSendersNodeFailed(send))) {
             return "new session of the recipient";
         }
+        if (isDuplicate
+                && last.type() == EventType.HEARS
+                && isDeliveredWithoutStandby(finding.events().get(0))) {
+            return "double failure";
+        }
         if (isLoss && hasLostStandbyWhileWaiting(recipient, send.micros())) {
             return "double failure";
         }
@@ -224,6 +229,18 @@ final class Guarantee {
         return all(actor, type).anyMatch(event -> event.line() > earlier.line());
     }
 
+    /** Returns whether a node has delivered a stanza during another node's failure, and has failed before that one ended. */
+    private boolean isDeliveredWithoutStandby(HistoryEvent delivery) {
+        return outages.stream()
+                .filter(other -> other.isFailure()
+                        && !other.node().equals(delivery.node())
+                        && other.overlaps(delivery.micros(), delivery.micros()))
+                .anyMatch(other -> outages.stream()
+                        .anyMatch(own -> own.isFailure()
+                                && own.node().equals(delivery.node())
+                                && own.overlaps(delivery.micros(), other.toMicros())));
+    }
+
     /** Returns whether a node may have received the stanza, but failed before it could replicate it. */
     private boolean isJustBeforeAFailure(HistoryEvent send) {
         return outages.stream()
@@ -234,10 +251,11 @@ final class Guarantee {
 
     /** Returns whether the node that kept a sent message for its recipient has failed since. */
     private boolean hasSendersNodeFailed(HistoryEvent send) {
-        String node = send.actor().equals(Workload.REMOTE_USER) ? links.receiverOf(send.argument(1)) : send.node();
+        Set<String> nodes =
+                send.actor().equals(Workload.REMOTE_USER) ? links.receiversOf(send.argument(1)) : Set.of(send.node());
         return outages.stream()
                 .anyMatch(outage ->
-                        outage.isFailure() && outage.node().equals(node) && outage.toMicros() > send.micros());
+                        outage.isFailure() && nodes.contains(outage.node()) && outage.toMicros() > send.micros());
     }
 
     /**

@@ -16,7 +16,7 @@ public final class LinkObserver {
     private static final Pattern NUMBER = Pattern.compile("<(?:body|act [^>]*)>([^<]+)<");
 
     private final World world;
-    private final Map<String, String> receivers = new HashMap<>();
+    private final Map<String, Set<String>> receivers = new HashMap<>();
     private final Set<String> repeatedOnNewStream = new HashSet<>();
     private final Set<String> reversed = new HashSet<>();
 
@@ -44,7 +44,9 @@ public final class LinkObserver {
     private void record(String xml, String receiver, boolean isResumed, boolean isReverse) {
         for (Matcher stanza = NUMBER.matcher(xml); stanza.find(); ) {
             String number = stanza.group(1);
-            if (receivers.put(number, receiver) != null && (!isResumed || reversed.contains(number))) {
+            boolean isRepeated = receivers.containsKey(number);
+            receivers.computeIfAbsent(number, first -> new HashSet<>()).add(receiver);
+            if (isRepeated && (!isResumed || reversed.contains(number))) {
                 repeatedOnNewStream.add(number);
             }
             if (isReverse) {
@@ -53,9 +55,9 @@ public final class LinkObserver {
         }
     }
 
-    /** Returns the node to which the stanza was last sent, or an empty string. */
-    public String receiverOf(String number) {
-        return receivers.getOrDefault(number, "");
+    /** Returns the nodes to which the stanza was sent. */
+    public Set<String> receiversOf(String number) {
+        return receivers.getOrDefault(number, Set.of());
     }
 
     /** Returns whether the stanza was sent again on a stream that its sender had not resumed. */
