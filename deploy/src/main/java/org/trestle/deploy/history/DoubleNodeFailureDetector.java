@@ -12,7 +12,7 @@ import java.util.Set;
  *
  * <p>Double failures are the only exception to the delivery guarantee. A session on a failed node can lose messages,
  * because the other failed node may have held the session's replica or messages for it. The guarantee still applies to
- * sessions on the surviving node.
+ * sessions on the surviving node. The nodes of one site count as one failure, and a witness counts as none.
  */
 final class DoubleNodeFailureDetector {
     /**
@@ -38,11 +38,23 @@ final class DoubleNodeFailureDetector {
 
     private final List<Period> periods = new ArrayList<>(List.of(new Period(0)));
     private final Map<String, String> locations = new HashMap<>();
+    private final Map<String, String> sites = new HashMap<>();
+    private final Set<String> witnesses = new HashSet<>();
 
     void accept(HistoryEvent event) {
         Period current = periods.get(periods.size() - 1);
         switch (event.type()) {
-            case FAILS -> current.failed.add(event.node());
+            case LOCATED -> {
+                sites.put(event.node(), event.argument(0));
+                if (event.arguments().size() > 1) {
+                    witnesses.add(event.node());
+                }
+            }
+            case FAILS -> {
+                if (!witnesses.contains(event.node())) {
+                    current.failed.add(event.node());
+                }
+            }
             case BINDS, RESUMES -> {
                 locations.put(event.actor(), event.node());
                 current.visits(event.actor(), event.node());
@@ -69,7 +81,11 @@ final class DoubleNodeFailureDetector {
      */
     boolean involves(HistoryEvent event, String node) {
         Period period = period(event);
-        return period.failed.size() > 1 && period.failed.contains(node);
+        return period.failed.contains(node) && period.failed.stream().anyMatch(other -> !shareSite(node, other));
+    }
+
+    private boolean shareSite(String one, String other) {
+        return one.equals(other) || (sites.containsKey(one) && sites.get(one).equals(sites.get(other)));
     }
 
     /**

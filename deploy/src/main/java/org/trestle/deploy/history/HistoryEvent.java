@@ -77,6 +77,8 @@ public record HistoryEvent(long line, long micros, String actor, String node, Ev
         ROLLS_BACK,
         /** The rollback is complete. */
         ROLLED_BACK,
+        /** A node runs in a site. Arguments: the site's label, and {@code witness} if the node is one. */
+        LOCATED,
         /** A node has failed: its process was killed, or the leader declared it lost without a graceful shutdown. */
         FAILS,
         /** A fault or maintenance operation begins on the node. Argument: its name. */

@@ -56,6 +56,22 @@ final class HistoryVerdictTest {
     }
 
     @Test
+    void theLossOfOneSiteAndTheWitnessIsNoDoubleFailure() {
+        String history = """
+                0.000000 director node1 located east
+                0.000000 director node2 located east
+                0.000000 director node3 located west
+                0.000000 director node5 located third witness
+                0.000001 bob node1 binds 0
+                0.000002 director node1 fails
+                0.000003 director node2 fails
+                0.000004 director %s fails
+                0.000005 bob node4 binds 4""";
+        breaks(SessionSurvivalRule.class, List.of(5L, 9L), history.formatted("node5"));
+        holds(history.formatted("node3"));
+    }
+
+    @Test
     void acknowledgedRoomMessageIsDelivered() {
         holds("""
                 0.000001 alice node1 sends talk s1
