@@ -22,9 +22,10 @@ import org.trestle.cluster.api.Tables;
 
 /**
  * Chooses a node's standby, which takes over the node's sessions if it is lost. The standby is the next member in ID
- * order that is up and accepts session replicas, in another site if possible. It is kept as long as it qualifies. The choice is stored in a
- * replicated table, so all nodes use the same standby when the node's epoch ends. No standby is chosen while any member
- * is below {@link FeatureLevel#STANDBY}.
+ * order that is up and accepts session replicas, in another site if possible. It is kept as long as it qualifies, unless
+ * it is in this node's site and one in another site appears. The choice is stored in a replicated table, so all nodes use
+ * the same standby when the node's epoch ends. No standby is chosen while any member is below
+ * {@link FeatureLevel#STANDBY}.
  */
 public final class StandbySelector implements StandbyAssignment {
     /** The key prefix of standby records. It is part of the released storage format and must not change. */
@@ -39,6 +40,12 @@ public final class StandbySelector implements StandbyAssignment {
     private final ChangeListenerList<Consumer<@Nullable Standby>> listeners = new ChangeListenerList<>();
     private final Object choosing = new Object();
     private @Nullable Standby standby;
+
+    /** Completes when the commits that record {@link #standby} have ended. It is null if there was none. */
+    private @Nullable CompletableFuture<Void> recorded;
+
+    /** The standby whose record is being deleted. */
+    private @Nullable Standby leaving;
 
     public StandbySelector(ClusterState state, Tables tables, Supplier<NodeId> self) {
         this.state = state;
@@ -87,9 +94,43 @@ public final class StandbySelector implements StandbyAssignment {
             Standby next = next();
             if (!Objects.equals(next, standby)) {
                 standby = next;
+                recorded = null;
+                leaving = null;
                 listeners.notifyEach(listener -> listener.accept(next));
+            } else if (next != null && recorded != null && leaving == null && isInWrongSite(next)) {
+                leave(next, recorded);
             }
         }
+    }
+
+    /**
+     * Deletes the record of a healthy standby before this node stops replicating to it. If this node failed while the
+     * record still named that standby, its sessions would continue from outdated replicas.
+     */
+    private void leave(Standby current, CompletionStage<Void> after) {
+        leaving = current;
+        after.thenCompose(ended -> commit(Change.of().delete(ReplicatedStateMemoryBudget.TABLE, key(self.get()))))
+                .whenComplete((done, failure) -> {
+                    synchronized (choosing) {
+                        if (!current.equals(leaving)) {
+                            return;
+                        }
+                        leaving = null;
+                        if (failure == null) {
+                            recorded = null;
+                            choose();
+                        }
+                        if (current.equals(standby)) {
+                            // The standby stays for now, so the listener must confirm it again.
+                            listeners.notifyEach(listener -> listener.accept(current));
+                        }
+                    }
+                });
+    }
+
+    /** Returns whether the standby is in this node's site, although a member of another site accepts replicas. */
+    private boolean isInWrongSite(Standby current) {
+        return isNeighbor(current.node()) && candidates().anyMatch(other -> !isNeighbor(other.node()));
     }
 
     private @Nullable Standby next() {
@@ -99,12 +140,11 @@ public final class StandbySelector implements StandbyAssignment {
             return null;
         }
         Standby current = standby;
-        Standby best = candidates().findFirst().orElse(null);
         boolean qualifies = current != null
                 && acceptsReplicas(current.node())
                 && epochs.epoch(current.node()) == current.epoch()
-                && (!isNeighbor(current.node()) || best == null || isNeighbor(best.node()));
-        return qualifies ? current : best;
+                && (recorded != null || !isInWrongSite(current));
+        return qualifies ? current : candidates().findFirst().orElse(null);
     }
 
     /**
@@ -188,7 +228,15 @@ public final class StandbySelector implements StandbyAssignment {
 
     @Override
     public CompletionStage<Void> confirmStandby(Standby known) {
-        return commit(Change.of().put(ReplicatedStateMemoryBudget.TABLE, key(self.get()), row(known)));
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        synchronized (choosing) {
+            if (!known.equals(standby) || leaving != null) {
+                return CompletableFuture.completedFuture(null); // The listener is or will be told of another choice.
+            }
+            recorded = recorded == null ? ended : CompletableFuture.allOf(recorded, ended);
+        }
+        return commit(Change.of().put(ReplicatedStateMemoryBudget.TABLE, key(self.get()), row(known)))
+                .whenComplete((done, failure) -> ended.complete(null));
     }
 
     @Override

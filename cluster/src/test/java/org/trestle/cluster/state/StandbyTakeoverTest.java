@@ -15,6 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.Sites;
+import org.trestle.cluster.sim.LocalLog;
 import org.trestle.cluster.state.StateMachineResult.Status;
 
 /** Tests that sessions wait on the standby when their node is lost, and then move to another node. */
@@ -181,6 +184,33 @@ final class StandbyTakeoverTest {
         machine.up(A, 1);
         level(A, 1);
         assertEquals(List.of("nobody", C.toString(), A.toString(), C.toString(), "nobody"), chosen);
+    }
+
+    @Test
+    void aStandbyInTheSameSiteIsLeftOnlyAfterItsRecordIsDeleted() {
+        ClusterState state = new ClusterState();
+        LocalLog log = new LocalLog(A, state);
+        StateMachineTables tables = new StateMachineTables(state, () -> log, index -> null);
+        StandbySelector standbys = new StandbySelector(state, tables, () -> A);
+        List<String> choices = new java.util.ArrayList<>();
+        standbys.onStandbyChange(standby -> {
+            if (standby != null) {
+                choices.add(standby.node() + " while the record names " + standbys.standbyOf(A));
+                standbys.confirmStandby(standby);
+            }
+        });
+        int host = 0;
+        for (NodeId node : List.of(A, B, C)) {
+            Change.Builder rows =
+                    Sites.record(Change.of(), node, new Placement(node.equals(C) ? "west" : "east", false));
+            FeatureLevel.record(
+                    rows, state.tables().table(ReplicatedStateMemoryBudget.TABLE), node, FeatureLevel.STANDBY);
+            tables.commit(rows.build());
+            log.submit(CommandCodec.encode(new Command.NodeUp(TestMachine.member(node, ++host))));
+        }
+
+        assertEquals(List.of(B + " while the record names null", C + " while the record names null"), choices);
+        assertEquals(C, standbys.standbyOf(A));
     }
 
     @Test
