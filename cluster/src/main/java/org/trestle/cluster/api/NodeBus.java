@@ -125,7 +125,7 @@ public interface NodeBus {
 
     /**
      * Sets the only receiver of frames. It is called on an event loop with the sender and the frame, which it must not
-     * retain.
+     * retain. Until then, frames are acknowledged and discarded.
      */
     void receive(BiConsumer<NodeId, ByteBuf> receiver);
 

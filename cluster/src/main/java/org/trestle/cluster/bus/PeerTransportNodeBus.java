@@ -323,6 +323,11 @@ public final class PeerTransportNodeBus implements NodeBus {
 
     private void onFrame(NodeId from, ByteBuf frame) {
         BiConsumer<NodeId, ByteBuf> to = receiver;
+        if (to == null && members.announceStandbys()) {
+            // The XMPP server has not started, and may never do so. Without an acknowledgement, the sender would stop
+            // acknowledging its clients' stanzas.
+            to = (node, discarded) -> {};
+        }
         if (to == null || frame.readableBytes() < FrameHeader.LENGTH) {
             stale.increment();
             return;

@@ -12,6 +12,14 @@ public interface MemberEpochView {
     /** Returns the log index at which the node announced its current epoch, or 0 if it never did. */
     long epoch(NodeId node);
 
+    /**
+     * Returns whether all members wait for a node's announcement before they send replicas to it. Those of early releases
+     * do not.
+     */
+    default boolean announceStandbys() {
+        return true;
+    }
+
     /** Returns whether no client is connected to any node. */
     default boolean isIdle() {
         return false;

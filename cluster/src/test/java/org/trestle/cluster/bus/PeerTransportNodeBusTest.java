@@ -142,6 +142,25 @@ final class PeerTransportNodeBusTest {
     }
 
     @Test
+    void aNodeWithoutAReceiverAcknowledgesFrames() {
+        PeerTransport transport = network.open(new SimProcess(timers), C, ADDRESSES.get(C));
+        transport.addresses(ADDRESSES);
+        PeerTransportNodeBus c =
+                new PeerTransportNodeBus(transport, members, () -> 25, () -> 7, timers, new SimpleMeterRegistry());
+        CompletableFuture<Void> acknowledged = new CompletableFuture<>();
+        a.bus.sendOrQueue(C, number(1));
+        a.bus.onAcknowledged(() -> acknowledged.complete(null));
+        pass(500);
+        assertTrue(acknowledged.isDone());
+
+        List<Integer> received = new ArrayList<>();
+        c.receive((from, frame) -> received.add(frame.readInt()));
+        a.bus.sendOrQueue(C, number(2));
+        pass(500);
+        assertEquals(List.of(2), received);
+    }
+
+    @Test
     void busyEventLoopsDoNotStretchTheWaitForTheFramesOfALostNode() {
         Timers busy = new Timers() {
             @Override
