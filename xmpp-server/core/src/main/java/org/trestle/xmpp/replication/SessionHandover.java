@@ -244,7 +244,7 @@ public final class SessionHandover {
 
     private List<NodeId> peers() {
         refusedAt.values().removeIf(nanos -> context.nanos() - nanos > RETRY_DELAY.toNanos());
-        return cluster.status().peers().stream()
+        return cluster.status().servers().stream()
                 .filter(ClusterStatus.Peer::up)
                 .map(ClusterStatus.Peer::id)
                 .filter(id -> !id.equals(cluster.self()) && !draining.contains(id) && !refusedAt.containsKey(id))

@@ -182,7 +182,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
 
     private void broadcast(Supplier<ByteBuf> frame) {
         if (receiptsEnabled) {
-            for (ClusterStatus.Peer peer : cluster.status().peers()) {
+            for (ClusterStatus.Peer peer : cluster.status().servers()) {
                 NodeId node = peer.id();
                 if (peer.up() && !node.equals(cluster.self())) {
                     link.sendControl(node, frame.get());

@@ -49,7 +49,7 @@ final class TakeoverPoll {
                 .put(key)
                 .array();
         CompletionStage<Boolean> overruled = CompletableFuture.completedFuture(false);
-        for (ClusterStatus.Peer peer : cluster.status().peers()) {
+        for (ClusterStatus.Peer peer : cluster.status().servers()) {
             if (peer.up() && !peer.id().equals(cluster.self())) {
                 overruled = overruled.thenCombine(
                         cluster.rpc()

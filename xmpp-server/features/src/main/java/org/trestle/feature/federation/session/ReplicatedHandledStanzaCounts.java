@@ -126,7 +126,7 @@ public final class ReplicatedHandledStanzaCounts {
      */
     CompletionStage<Optional<Integer>> claim(String key) {
         CompletionStage<Optional<Integer>> highest = release(key).thenApply(ReplicatedHandledStanzaCounts::decode);
-        for (ClusterStatus.Peer peer : cluster.status().peers()) {
+        for (ClusterStatus.Peer peer : cluster.status().servers()) {
             if (peer.up() && !peer.id().equals(cluster.self())) {
                 CompletableFuture<Optional<Integer>> answer = new CompletableFuture<>();
                 loop.schedule(() -> answer.complete(Optional.empty()), QUERY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
