@@ -24,6 +24,7 @@ import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
@@ -79,7 +80,8 @@ public final class SimulatedMember implements Cluster {
             Executor files,
             Timers timers,
             MeterRegistry metrics,
-            int level) {}
+            int level,
+            Placement placement) {}
 
     private final Environment environment;
     private final ClusterState state = new ClusterState();
@@ -165,7 +167,7 @@ public final class SimulatedMember implements Cluster {
 
     private @Nullable Change memberRows() {
         if (environment.level == 0) {
-            return state.memberRowsChange(self(), STATE_LIMIT_BYTES);
+            return state.memberRowsChange(self(), STATE_LIMIT_BYTES, environment.placement);
         }
         byte[] level = Integer.toString(environment.level).getBytes(StandardCharsets.US_ASCII);
         return tables.get("cluster", "level/" + self()) != null
@@ -230,7 +232,9 @@ public final class SimulatedMember implements Cluster {
                     true,
                     isSelf ? !isWithdrawn() : liveness.up(member.id()),
                     isSelf ? Duration.ZERO : liveness.sinceHeard(member.id()),
-                    diskStalls.isStalled(member.id())));
+                    diskStalls.isStalled(member.id()),
+                    state.placementOf(member.id()),
+                    liveness.roundTrip(member.id())));
         }
         NodeRole role = !serving() ? NodeRole.NO_QUORUM : status.leading() ? NodeRole.LEADER : NodeRole.FOLLOWER;
         return new ClusterStatus(

@@ -6,10 +6,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.deploy.simulation.loader.Defect;
@@ -20,6 +22,9 @@ public final class Campaign {
 
     /** The directory that receives the trace of each seed that fails, or an empty string. */
     private static final String TRACES = System.getProperty("trestle.traces", "");
+
+    /** Matches the names of the themes whose seeds run. The other seeds are skipped. */
+    private static final String THEMES = System.getProperty("trestle.themes", ".*");
 
     private Campaign() {}
 
@@ -44,8 +49,10 @@ public final class Campaign {
         long failed = 0;
         long events = 0;
         Map<String, Integer> exceptions = new TreeMap<>();
+        long seed = first - 1;
         for (long done = 1; done <= count; done++) {
-            Simulator.Outcome outcome = simulator.run(first + done - 1, defect, null);
+            seed = nextSeed(seed);
+            Simulator.Outcome outcome = simulator.run(seed, defect, null);
             events += outcome.events();
             outcome.exceptions().forEach(name -> exceptions.merge(name, 1, Integer::sum));
             if (!outcome.problems().isEmpty()) {
@@ -71,6 +78,14 @@ public final class Campaign {
             }
         }
         System.exit(failed == 0 ? 0 : 1);
+    }
+
+    private static long nextSeed(long previous) {
+        return LongStream.rangeClosed(previous + 1, previous + Theme.PERIOD)
+                .filter(seed -> Theme.of(seed).name().matches(THEMES))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "trestle.themes matches none of " + Arrays.toString(Theme.values())));
     }
 
     private static void saveTrace(Simulator simulator, long seed, String defect) throws IOException {

@@ -89,6 +89,7 @@ class DeliverySimulationTest {
             case EARLY_STANZA_SENT_BACK -> Theme.LAGGING_NODE;
             case ARCHIVED_MESSAGE_OVERTAKES -> Theme.OVERLOAD;
             case NO_FENCING -> Theme.ISOLATED_NODE;
+            case STANDBY_IGNORES_SITES -> Theme.SITE_FAILURE;
             default -> Theme.CRASH_UNDER_LOAD;
         };
     }

@@ -2,10 +2,15 @@ package org.trestle.deploy.simulation;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.trestle.cluster.api.DiskCondition;
+import org.trestle.cluster.api.Placement;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
@@ -31,7 +36,17 @@ final class Faults {
         CLOCK_STEP,
         DRAIN,
         UPGRADE,
-        QUORUM_LOSS;
+        QUORUM_LOSS,
+        SITE_CRASH,
+        SITE_POWER_LOSS,
+        SITE_ISOLATION,
+        /** The two sites cannot reach each other, but both reach the witness. */
+        SITE_LINK;
+
+        static final List<Kind> OF_ONE_NODE = List.copyOf(EnumSet.range(CRASH, QUORUM_LOSS));
+
+        static final List<Kind> OF_WITNESS =
+                List.of(CRASH, POWER_LOSS, PAUSE, ISOLATION, ONE_WAY_PARTITION, STALLED_DISK, UPGRADE);
 
         /** Returns whether the fault takes its node out of service, or keeps it from answering another node. */
         boolean isOutage() {
@@ -39,14 +54,26 @@ final class Faults {
         }
     }
 
-    record Outage(String node, Kind kind, long fromMicros, long toMicros) {
+    /** The time for which a fault has affected a node. A witness has no outages, because they excuse nothing. */
+    record Outage(String node, String site, Kind kind, long fromMicros, long toMicros) {
+        /** Returns whether the two outages are a double failure if they overlap. The loss of one site is not. */
+        boolean isIndependentOf(Outage other) {
+            return !node.equals(other.node) && !Placement.isSameSite(site, other.site) && !isPartOf(other);
+        }
+
+        /** Returns whether one fault has caused both outages. */
+        boolean isPartOf(Outage other) {
+            return kind == other.kind && fromMicros == other.fromMicros;
+        }
+
         /** Returns whether the outage was not planned. */
         boolean isFailure() {
             return kind != Kind.DRAIN && kind != Kind.UPGRADE;
         }
 
         boolean isCrash() {
-            return kind == Kind.CRASH || kind == Kind.POWER_LOSS || kind == Kind.FAILED_DISK;
+            return Set.of(Kind.CRASH, Kind.POWER_LOSS, Kind.FAILED_DISK, Kind.SITE_CRASH, Kind.SITE_POWER_LOSS)
+                    .contains(kind);
         }
 
         boolean overlaps(long from, long to) {
@@ -55,7 +82,10 @@ final class Faults {
     }
 
     /** The lease, with an allowance for the drift of the clocks and for the time that the node takes to fence itself. */
-    private static final String FENCED_AFTER_MILLIS = "2100";
+    private static final Duration FENCED_AFTER = Duration.ofMillis(2_100);
+
+    /** After this time, one site must serve although its link to the other one is still broken. */
+    private static final int SITE_CHOSEN_AFTER_MILLIS = 4_500;
 
     private final World world;
     private final History history;
@@ -65,6 +95,11 @@ final class Faults {
     private final Set<SimNode> affected = new HashSet<>();
     private final Set<SimNode> stopping = new HashSet<>();
     private final List<Outage> outages = new ArrayList<>();
+
+    /** The members that were declared lost in this episode. */
+    private final Set<SimNode> lost = new HashSet<>();
+
+    private int faultsInEpisode;
     private int pending;
 
     Faults(World world, History history, SimCluster cluster, Workload workload, List<String> injected) {
@@ -75,6 +110,7 @@ final class Faults {
         this.injected = injected;
         cluster.onLost((node, index) -> {
             world.trace(() -> "entry " + index + " declares " + node + " lost");
+            lost.add(node);
             if (!stopping.contains(node)) {
                 history.record("operator", node, EventType.FAILS);
             }
@@ -91,6 +127,8 @@ final class Faults {
     }
 
     void beginEpisode(Theme theme) {
+        lost.clear();
+        faultsInEpisode = 0;
         SimNode first = world.any(cluster.nodes());
         if (theme == Theme.NEW_LOGIN) {
             first = workload.focusOnForgetfulClient();
@@ -100,9 +138,19 @@ final class Faults {
         if (world.chance(15)) {
             workload.delayReconnection(world.chance(70) ? 4_000 : 14_000);
         }
-        schedule(first, world.any(theme.firstFaults()), 0);
-        if (theme == Theme.ANYTHING && world.chance(45)) {
-            schedule(world.any(cluster.nodes()), world.any(theme.firstFaults()), world.chance(50) ? 100 : 3_500);
+        if (theme == Theme.SITE_FAILURE_DURING_FAILOVER) {
+            boolean isSiteFirst = world.chance(25);
+            scheduleAny(world.chance(40) ? first : world.any(cluster.members()), isSiteFirst ? overlapMillis() : 0);
+            scheduleForSite(first, world.any(theme.firstFaults()), isSiteFirst ? 0 : overlapMillis());
+        } else if (theme == Theme.SITE_FAILURE) {
+            scheduleForSite(first, world.any(theme.firstFaults()), 0);
+        } else if (theme == Theme.ANYTHING) {
+            scheduleAny(cluster.layout().hasSites() ? world.any(cluster.members()) : first, 0);
+            if (world.chance(45)) {
+                scheduleAny(world.any(cluster.members()), overlapMillis());
+            }
+        } else {
+            schedule(first, world.any(theme.firstFaults()), 0);
         }
         if (theme == Theme.OVERLOAD) {
             for (int i = 0; i < 10; i++) {
@@ -127,43 +175,53 @@ final class Faults {
         }
     }
 
-    private void schedule(SimNode node, Kind kind, int withinMillis) {
-        if (!affected.add(node)) {
-            return;
-        }
-        pending++;
+    private int overlapMillis() {
+        return world.chance(50) ? 100 : 3_500;
+    }
 
+    private void scheduleAny(SimNode member, int withinMillis) {
+        schedule(member, world.any(member.placement().witness() ? Kind.OF_WITNESS : Kind.OF_ONE_NODE), withinMillis);
+    }
+
+    private void schedule(SimNode node, Kind kind, int withinMillis) {
+        if (affected.add(node)) {
+            schedule(withinMillis, () -> begin(kind, node));
+        }
+    }
+
+    private void scheduleForSite(SimNode node, Kind kind, int withinMillis) {
+        schedule(withinMillis, () -> beginForSite(kind, cluster.siteOf(node)));
+    }
+
+    private void schedule(int withinMillis, Runnable fault) {
+        faultsInEpisode++;
+        pending++;
         world.after(0, withinMillis, () -> {
             workload.burst(150);
             world.after(20, 170, () -> {
                 workload.burst(world.chance(50) ? 20 : 500);
-                begin(kind, node);
+                fault.run();
             });
         });
     }
 
     private void begin(Kind kind, SimNode node) {
         injected.add(kind.name());
-        if (kind == Kind.ISOLATION) {
-            history.record("operator", node, EventType.BEGINS, kind.name(), FENCED_AFTER_MILLIS);
-        } else {
-            history.record("operator", node, EventType.BEGINS, kind.name());
-        }
+        recordBegin(kind, node, kind == Kind.ISOLATION);
         long beginMicros = world.nanos() / 1_000;
         Runnable end = () -> {
-            if (kind.isOutage()) {
-                outages.add(new Outage(node.toString(), kind, beginMicros, world.nanos() / 1_000));
+            if (node.placement().witness()) {
+                checkNothingElseIsLost(node);
+            } else if (kind.isOutage()) {
+                recordOutage(kind, node, beginMicros);
             }
             history.record("operator", node, EventType.ENDS, kind.name());
             workload.burst(world.chance(50) ? 20 : 500);
             affected.remove(node);
             pending--;
         };
-        int millis = world.chance(35)
-                ? world.random().nextInt(100, 2_400)
-                : world.random().nextInt(2_400, 6_500);
-        List<SimNode> others =
-                cluster.nodes().stream().filter(other -> other != node).toList();
+        int millis = durationMillis();
+        List<SimNode> others = without(cluster.members(), List.of(node));
         switch (kind) {
             case CRASH -> crash(node, node::kill, millis, end);
             case POWER_LOSS -> crash(node, node::cutPower, millis, end);
@@ -177,7 +235,7 @@ final class Faults {
                 partition(isMute ? List.of(node) : others, isMute ? others : List.of(node), false, millis, end);
             }
             case BROKEN_LINK -> partition(List.of(node), List.of(world.any(others)), true, millis, end);
-            case QUORUM_LOSS -> partition(cluster.nodes(), cluster.nodes(), false, millis, end);
+            case QUORUM_LOSS -> partition(cluster.members(), cluster.members(), false, millis, end);
             case SLOW_DISK -> {
                 node.transport().delayDisk(world.between(10, 200));
                 later(millis, () -> node.transport().delayDisk(Duration.ZERO), end);
@@ -211,7 +269,82 @@ final class Faults {
                     end.run();
                 }));
             }
+            default -> throw new IllegalArgumentException(kind + " affects a whole site");
         }
+    }
+
+    /** A node that has another fault, or is about to get one, is cut off instead of crashing with its site. */
+    private void beginForSite(Kind kind, List<SimNode> site) {
+        injected.add(kind.name());
+        boolean isCrash = kind == Kind.SITE_CRASH || kind == Kind.SITE_POWER_LOSS;
+        List<SimNode> healthy = without(site, affected);
+        List<SimNode> crashing = isCrash ? healthy : List.of();
+        List<SimNode> others = without(kind == Kind.SITE_LINK ? cluster.nodes() : cluster.members(), site);
+        long beginMicros = world.nanos() / 1_000;
+        site.forEach(node -> recordBegin(kind, node, kind == Kind.SITE_ISOLATION && healthy.contains(node)));
+        for (SimNode node : crashing) {
+            if (kind == Kind.SITE_CRASH) {
+                node.kill();
+            } else {
+                node.cutPower();
+            }
+            history.record("operator", node, EventType.FAILS);
+        }
+        int millis = durationMillis();
+        if (kind == Kind.SITE_LINK && faultsInEpisode == 1 && millis > SITE_CHOSEN_AFTER_MILLIS) {
+            later(millis - 1, () -> checkOneSiteServes(site, others), () -> {});
+        }
+        partition(without(site, crashing), others, true, millis, () -> {
+            crashing.forEach(SimNode::restart);
+            List<SimNode> out = site;
+            if (kind == Kind.SITE_LINK) {
+                List<SimNode> losers =
+                        cluster.nodes().stream().filter(lost::contains).toList();
+                out = losers.isEmpty() ? cluster.nodes() : losers;
+            }
+            out.forEach(node -> recordOutage(kind, node, beginMicros));
+            site.forEach(node -> history.record("operator", node, EventType.ENDS, kind.name()));
+            workload.burst(world.chance(50) ? 20 : 500);
+            pending--;
+        });
+    }
+
+    private void checkOneSiteServes(List<SimNode> one, List<SimNode> other) {
+        Set<SimNode> serving = cluster.nodes().stream().filter(SimNode::isReady).collect(Collectors.toSet());
+        boolean isOneSite = serving.equals(Set.copyOf(one)) || serving.equals(Set.copyOf(other));
+        if (!isOneSite || !Collections.disjoint(serving, lost)) {
+            world.fail("OneSiteServesRule: without their link, " + serving + " serve, and " + lost + " were lost");
+        }
+    }
+
+    private void checkNothingElseIsLost(SimNode witness) {
+        List<SimNode> others = without(List.copyOf(lost), List.of(witness));
+        if (faultsInEpisode == 1 && !others.isEmpty()) {
+            world.fail("WitnessRule: only the witness has failed, but " + others + " were declared lost");
+        }
+    }
+
+    private static List<SimNode> without(List<SimNode> nodes, Collection<SimNode> excluded) {
+        return nodes.stream().filter(node -> !excluded.contains(node)).toList();
+    }
+
+    private int durationMillis() {
+        return world.chance(35)
+                ? world.random().nextInt(100, 2_400)
+                : world.random().nextInt(2_400, 6_500);
+    }
+
+    private void recordBegin(Kind kind, SimNode node, boolean mustFence) {
+        if (mustFence) {
+            Duration limit = FENCED_AFTER.plus(cluster.layout().siteDelay());
+            history.record("operator", node, EventType.BEGINS, kind.name(), Long.toString(limit.toMillis()));
+        } else {
+            history.record("operator", node, EventType.BEGINS, kind.name());
+        }
+    }
+
+    private void recordOutage(Kind kind, SimNode node, long beginMicros) {
+        outages.add(new Outage(node.toString(), node.placement().site(), kind, beginMicros, world.nanos() / 1_000));
     }
 
     private void later(int millis, Runnable repair, Runnable end) {
@@ -239,7 +372,7 @@ final class Faults {
         }
         Runnable heal = () -> {
             if (world.chance(50)) {
-                cluster.nodes().forEach(node -> node.transport().resetConnections());
+                cluster.members().forEach(node -> node.transport().resetConnections());
             }
             repairs.forEach(Runnable::run);
         };

@@ -232,12 +232,11 @@ final class Guarantee {
     /** Returns whether a node has delivered a stanza during another node's failure, and has failed before that one ended. */
     private boolean isDeliveredWithoutStandby(HistoryEvent delivery) {
         return outages.stream()
-                .filter(other -> other.isFailure()
-                        && !other.node().equals(delivery.node())
-                        && other.overlaps(delivery.micros(), delivery.micros()))
+                .filter(other -> other.isFailure() && other.overlaps(delivery.micros(), delivery.micros()))
                 .anyMatch(other -> outages.stream()
                         .anyMatch(own -> own.isFailure()
                                 && own.node().equals(delivery.node())
+                                && own.isIndependentOf(other)
                                 && own.overlaps(delivery.micros(), other.toMicros())));
     }
 
@@ -281,15 +280,15 @@ final class Guarantee {
     }
 
     /**
-     * Returns whether a link has sent the stanza again on a stream that it did not resume. The crash of a single node is no
-     * reason for that, unless the link used the other server's stream.
+     * Returns whether a link has sent the stanza again on a stream that it did not resume. The crash of a single node or
+     * site is no reason for that, unless the link used the other server's stream.
      */
     private boolean isRepeatedOnNewStream(HistoryEvent send) {
         List<Faults.Outage> later = outages.stream()
                 .filter(outage -> outage.toMicros() > send.micros())
                 .toList();
         return links.isRepeatedOnNewStream(send.argument(1))
-                && (later.size() > 1
+                && (later.stream().anyMatch(outage -> !outage.isPartOf(later.get(0)))
                         || later.stream().anyMatch(outage -> !outage.isCrash())
                         || links.usedReverseDirection(send.argument(1)));
     }
@@ -343,7 +342,7 @@ final class Guarantee {
         for (Faults.Outage own : outages) {
             for (Faults.Outage other : outages) {
                 if (nodes.contains(own.node())
-                        && !other.node().equals(own.node())
+                        && own.isIndependentOf(other)
                         && (own.isFailure() || other.isFailure())
                         && own.overlaps(
                                 other.fromMicros() - REPLICATION_MICROS, other.toMicros() + REPLICATION_MICROS)) {

@@ -8,10 +8,12 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.deploy.history.HistoryEvent;
 import org.trestle.deploy.history.HistoryEvent.EventType;
+import org.trestle.deploy.simulation.cluster.Layout;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
 import org.trestle.deploy.simulation.loader.Patches;
@@ -61,17 +63,26 @@ final class Scenario {
         this.theme = theme;
         this.world = world;
         this.history = new History(world);
-        this.cluster = new SimCluster(world, "trestle.test", "node", world.chance(20) ? 5 : 3);
+        this.cluster = new SimCluster(
+                world,
+                "trestle.test",
+                "node",
+                theme.needsSites() || (theme == Theme.ANYTHING && world.chance(15))
+                        ? Layout.twoSites(world)
+                        : Layout.unlabeled(world.chance(20) ? 5 : 3));
     }
 
     private void run() {
         allNodes.addAll(cluster.nodes());
-        SimCluster remote = world.chance(25) ? new SimCluster(world, "remote.test", "remote", 1) : null;
+        SimCluster remote =
+                world.chance(25) ? new SimCluster(world, "remote.test", "remote", Layout.unlabeled(1)) : null;
         if (remote != null) {
             cluster.federateWith(remote);
             allNodes.addAll(remote.nodes());
         }
-        if (world.chance(20)) {
+        if (cluster.layout().hasSites()) {
+            recordSites();
+        } else if (world.chance(20)) {
             injected.add("MIXED_LEVELS");
             cluster.nodes().forEach(node -> node.level(world.chance(50) ? Cluster.LEVEL_STORE_AND_QUOTAS : 0));
         }
@@ -90,7 +101,9 @@ final class Scenario {
             await("the faults end", faults::areOver, List::of);
             await(
                     "the cluster recovers",
-                    () -> allNodes.stream().allMatch(SimNode::isReady) && workload.isOnline(),
+                    () -> Stream.concat(allNodes.stream(), cluster.members().stream())
+                                    .allMatch(SimNode::isReady)
+                            && workload.isOnline(),
                     workload::unsettled);
             world.timers().advance(Duration.ofMillis(1_500));
             history.record("operator", HistoryEvent.NO_NODE, EventType.WHOLE);
@@ -106,6 +119,18 @@ final class Scenario {
         workload.finish();
         new Guarantee(history.events(), cluster, faults.outages()).check(world::fail, exceptions::add);
         await("all queues and budgets are empty", () -> leftovers().isEmpty(), this::leftovers);
+    }
+
+    private void recordSites() {
+        injected.add("SITES_" + cluster.layout().siteDelay().multipliedBy(2).toMillis() + "_MS");
+        for (SimNode member : cluster.members()) {
+            String site = member.placement().site();
+            if (member.placement().witness()) {
+                history.record("operator", member, EventType.LOCATED, site, "witness");
+            } else {
+                history.record("operator", member, EventType.LOCATED, site);
+            }
+        }
     }
 
     /** Waits until every acknowledged stanza has arrived. The rules report those that have not. */

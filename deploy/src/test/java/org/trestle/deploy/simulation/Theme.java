@@ -15,9 +15,13 @@ enum Theme {
     CRASH_UNDER_LOAD(Kind.CRASH, Kind.POWER_LOSS),
     /** A node is cut off from the others, but not from its clients. */
     ISOLATED_NODE(Kind.ISOLATION),
-    ANYTHING(Kind.values());
+    /** A whole site fails, or loses its link to the other site. */
+    SITE_FAILURE(Kind.SITE_CRASH, Kind.SITE_POWER_LOSS, Kind.SITE_ISOLATION, Kind.SITE_LINK),
+    /** A whole site fails shortly before or after any fault of a single member. */
+    SITE_FAILURE_DURING_FAILOVER(Kind.SITE_CRASH, Kind.SITE_POWER_LOSS, Kind.SITE_ISOLATION, Kind.SITE_LINK),
+    ANYTHING(Kind.OF_ONE_NODE.toArray(Kind[]::new));
 
-    private static final int PERIOD = 16;
+    static final int PERIOD = 16;
 
     private final List<Kind> firstFaults;
 
@@ -28,6 +32,10 @@ enum Theme {
     /** Each special theme gets one seed in {@value #PERIOD}. */
     static Theme of(long seed) {
         return values()[Math.min(Math.floorMod(seed, PERIOD), ANYTHING.ordinal())];
+    }
+
+    boolean needsSites() {
+        return this == SITE_FAILURE || this == SITE_FAILURE_DURING_FAILOVER;
     }
 
     /** Returns the kinds of fault with which an episode begins. */

@@ -23,6 +23,7 @@ import org.trestle.auth.callbridge.Secret;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.sim.MemoryEngine;
@@ -50,7 +51,9 @@ public final class SimCluster implements RemoteServerDialer {
     final MemoryEngine engine;
     final ArchiveModel archives;
     private final String domain;
-    private final List<SimNode> nodes = new ArrayList<>();
+    private final Layout layout;
+    private final List<SimNode> members = new ArrayList<>();
+    private final List<SimNode> nodes;
     private final List<BiConsumer<SimNode, Long>> lossListeners = new ArrayList<>();
     private final Set<Long> losses = new HashSet<>();
     private final Map<Long, Move> moves = new TreeMap<>();
@@ -59,7 +62,8 @@ public final class SimCluster implements RemoteServerDialer {
     private SimCluster remote = this;
 
     /** @param prefix the name of the nodes, without their numbers */
-    public SimCluster(World world, String domain, String prefix, int size) {
+    public SimCluster(World world, String domain, String prefix, Layout layout) {
+        this.layout = layout;
         this.world = world;
         this.domain = domain;
         fabric = new SimFabric(world);
@@ -67,9 +71,13 @@ public final class SimCluster implements RemoteServerDialer {
         engine.compactAfter(Integer.MAX_VALUE);
         archives = new ArchiveModel(world);
         links = new LinkObserver(world);
-        for (int number = 1; number <= size; number++) {
-            nodes.add(new SimNode(this, prefix + number, number));
+        for (Placement placement : layout.placements()) {
+            int number = members.size() + 1;
+            SimNode member = new SimNode(this, prefix + number, number, placement);
+            members.add(member);
+            fabric.locate(member.id(), placement.site());
         }
+        nodes = members.stream().filter(member -> !member.placement().witness()).toList();
     }
 
     /** Lets the two clusters find each other. */
@@ -88,11 +96,11 @@ public final class SimCluster implements RemoteServerDialer {
         SimNode first = nodes.get(0);
         first.start(ReplicatedLogFactory.Start.BOOTSTRAP);
         await("the first node starts", first::isReady);
-        for (SimNode node : nodes.subList(1, nodes.size())) {
+        for (SimNode node : members.subList(1, members.size())) {
             node.start(ReplicatedLogFactory.Start.JOIN);
             await(node, () -> node.member().log().join(List.of(first.id())));
         }
-        await("all nodes serve", () -> nodes.stream().allMatch(SimNode::isReady));
+        await("all nodes serve", () -> members.stream().allMatch(SimNode::isReady));
         Tables tables = first.member().tables();
         await(first, () -> {
             List<CompletionStage<?>> changes = new ArrayList<>();
@@ -108,6 +116,7 @@ public final class SimCluster implements RemoteServerDialer {
             return CompletableFuture.allOf(
                     changes.stream().map(CompletionStage::toCompletableFuture).toArray(CompletableFuture[]::new));
         });
+        fabric.delayBetweenSites(layout.siteDelay());
     }
 
     private void await(SimNode node, Supplier<CompletionStage<?>> step) {
@@ -135,7 +144,7 @@ public final class SimCluster implements RemoteServerDialer {
     }
 
     private SimNode node(NodeId id) {
-        return nodes.stream().filter(node -> node.id().equals(id)).findFirst().orElseThrow();
+        return members.stream().filter(node -> node.id().equals(id)).findFirst().orElseThrow();
     }
 
     void moved(long index, Binding before, Binding after) {
@@ -169,8 +178,24 @@ public final class SimCluster implements RemoteServerDialer {
         return domain;
     }
 
+    public Layout layout() {
+        return layout;
+    }
+
+    /** Returns the members that serve clients, which are all but the witness. */
     public List<SimNode> nodes() {
         return nodes;
+    }
+
+    public List<SimNode> members() {
+        return members;
+    }
+
+    /** Returns the members in the site of this node. */
+    public List<SimNode> siteOf(SimNode node) {
+        return members.stream()
+                .filter(member -> member.placement().equals(node.placement()))
+                .toList();
     }
 
     public SimFabric fabric() {

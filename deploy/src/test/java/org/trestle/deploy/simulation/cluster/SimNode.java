@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
@@ -23,6 +24,7 @@ import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.node.SimulatedMember;
@@ -51,9 +53,12 @@ public final class SimNode {
     /** The clocks of two nodes differ by up to twice this fraction. The lease's margin allows for a quarter. */
     private static final double MAX_CLOCK_DRIFT = 0.05;
 
+    private static final CompletionStage<Void> DONE = CompletableFuture.completedStage(null);
+
     private final SimCluster cluster;
     private final World world;
     private final MemberRecord record;
+    private final Placement placement;
     private final InetAddress address;
     private final List<SimSocket> sockets = new ArrayList<>();
     private int level;
@@ -66,7 +71,8 @@ public final class SimNode {
     private CallBridges callBridges;
     private @Nullable SimulatedServer server;
 
-    SimNode(SimCluster cluster, String name, int number) {
+    SimNode(SimCluster cluster, String name, int number, Placement placement) {
+        this.placement = placement;
         this.cluster = cluster;
         this.world = cluster.world;
         NodeAddress port = new NodeAddress("192.0.2." + number, 5290);
@@ -105,7 +111,8 @@ public final class SimNode {
                             host.worker(),
                             timers,
                             registry,
-                            level),
+                            level,
+                            placement),
                     cluster.engine,
                     mode,
                     records);
@@ -116,6 +123,9 @@ public final class SimNode {
                 }
             });
             DirectoryObserver.install(cluster, member);
+            if (placement.witness()) {
+                return;
+            }
             Store store = cluster.archives.open(new ReplicatedStore(records, member, timers, registry));
             accounts = new ReplicatedAccountStore(
                     member.tables(), new KeyDerivation(new SecureRandom(), 1, 100), timers::now);
@@ -172,14 +182,14 @@ public final class SimNode {
 
     /** Stops the process gracefully, in the order of a real node, and then runs {@code then}. */
     public void stop(Runnable then) {
-        XmppServer running = server.server();
+        XmppServer running = server == null ? null : server.server();
         SimLoop worker = host.worker();
         CompletableFuture.completedFuture(null)
-                .thenComposeAsync(start -> running.handOver(), worker)
+                .thenComposeAsync(start -> running == null ? DONE : running.handOver(), worker)
                 .thenComposeAsync(
                         done -> {
                             stopping = true;
-                            return running.closeWithNode();
+                            return running == null ? DONE : running.closeWithNode();
                         },
                         worker)
                 .thenComposeAsync(
@@ -217,12 +227,13 @@ public final class SimNode {
         }
     }
 
-    /** Returns whether the node accepts connections. */
+    /** Returns whether the node accepts connections or, if it is a witness, has a quorum. */
     public boolean isReady() {
         return host != null
                 && host.isRunning()
-                && server != null
-                && server.server().isReady();
+                && (placement.witness()
+                        ? member.serving()
+                        : server != null && server.server().isReady());
     }
 
     /** Returns whether a link of this node waits for an acknowledgement. Advances the time until the node has answered. */
@@ -249,6 +260,10 @@ public final class SimNode {
 
     public NodeId id() {
         return record.id();
+    }
+
+    public Placement placement() {
+        return placement;
     }
 
     InetAddress address() {

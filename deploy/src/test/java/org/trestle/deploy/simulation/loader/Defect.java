@@ -19,12 +19,19 @@ public enum Defect {
     /** Invariant 4: sequence numbers are ignored. */
     NO_DUPLICATE_FILTER("NoDuplicatesRule"),
     /** Invariant 5: the frames in flight to a lost node are returned late, and stay behind newer stanzas. */
-    LATE_RETURN_OF_FRAMES("OrderingRule");
+    LATE_RETURN_OF_FRAMES("OrderingRule"),
+    /** A node chooses its standby without regard to sites. */
+    STANDBY_IGNORES_SITES("SessionSurvivalRule");
 
     private final Pattern symptom;
 
     Defect(String symptom) {
         this.symptom = Pattern.compile(symptom);
+    }
+
+    /** Returns whether the defect must already be present while the cluster is formed. */
+    boolean affectsStartup() {
+        return this == STANDBY_IGNORES_SITES;
     }
 
     /** Returns whether a problem that the simulation reports is what this defect is expected to cause. */

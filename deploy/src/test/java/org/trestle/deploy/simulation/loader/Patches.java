@@ -61,7 +61,8 @@ public final class Patches {
             defect(Defect.NO_DUPLICATE_FILTER, "DuplicateFilter", "isNew", sender -> true),
             defect(Defect.LATE_RETURN_OF_FRAMES, "PeerTransportNodeBus", "returnFramesNow", NOTHING),
             defect(Defect.LATE_RETURN_OF_FRAMES, "PeerTransportNodeBus", "checkEpochs", NOTHING),
-            defect(Defect.LATE_RETURN_OF_FRAMES, "StanzaAwaitingReplica", "inOrder", stanzas -> stanzas));
+            defect(Defect.LATE_RETURN_OF_FRAMES, "StanzaAwaitingReplica", "inOrder", stanzas -> stanzas),
+            defect(Defect.STANDBY_IGNORES_SITES, "StandbySelector", "shareSite", other -> false));
 
     private static boolean defectsEnabled;
 
@@ -101,7 +102,8 @@ public final class Patches {
     public static boolean isActive(int number) {
         Defect defect = ALL.get(number).defect;
         return defect == null
-                || (defectsEnabled && defect.name().equals(World.current().defect()));
+                || ((defectsEnabled || defect.affectsStartup())
+                        && defect.name().equals(World.current().defect()));
     }
 
     public static @Nullable Object run(int number, Object argument) {

@@ -1,10 +1,13 @@
 package org.trestle.deploy.simulation.runtime;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
 
@@ -16,9 +19,21 @@ public final class SimFabric {
     private final Map<NodeId, SimTransport> transports = new LinkedHashMap<>();
     private final List<Direction> blocked = new ArrayList<>();
     private final List<SimWire> wires = new ArrayList<>();
+    private final Map<NodeId, String> sites = new HashMap<>();
+    private long siteDelayNanos;
 
     public SimFabric(World world) {
         this.world = world;
+    }
+
+    /** Places a node in a site. Must be called before the node starts. */
+    public void locate(NodeId node, String site) {
+        sites.put(node, site);
+    }
+
+    /** Sets the time that a packet needs from one site to another. */
+    public void delayBetweenSites(Duration delay) {
+        siteDelayNanos = delay.toNanos();
     }
 
     /** Opens the transport of a process. It replaces that of any earlier process of the node. */
@@ -43,7 +58,8 @@ public final class SimFabric {
     }
 
     SimWire newWire(NodeId from, NodeId to) {
-        SimWire wire = new SimWire(world, () -> isBlocked(from, to));
+        boolean isLocal = Objects.equals(sites.get(from), sites.get(to));
+        SimWire wire = new SimWire(world, () -> isBlocked(from, to), () -> isLocal ? 0 : siteDelayNanos);
         wires.add(wire);
         return wire;
     }

@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /** One direction of a TCP connection. Packets arrive in order after a random delay, and wait while the path is blocked. */
 public final class SimWire {
@@ -14,13 +15,20 @@ public final class SimWire {
 
     private final World world;
     private final BooleanSupplier blocked;
+    private final LongSupplier distanceNanos;
     private final Deque<Runnable> packets = new ArrayDeque<>(4);
     private final Runnable arrival = this::arrive;
     private long lastDueNanos;
     private int due;
 
     public SimWire(World world, BooleanSupplier blocked) {
+        this(world, blocked, () -> 0);
+    }
+
+    /** @param distanceNanos the delay that is added to every packet */
+    SimWire(World world, BooleanSupplier blocked, LongSupplier distanceNanos) {
         this.world = world;
+        this.distanceNanos = distanceNanos;
         this.blocked = blocked;
     }
 
@@ -30,8 +38,8 @@ public final class SimWire {
 
     void send(long extraDelayNanos, Runnable packet) {
         long now = world.nanos();
-        lastDueNanos = Math.max(
-                lastDueNanos, now + extraDelayNanos + world.random().nextLong(MIN_DELAY_NANOS, MAX_DELAY_NANOS));
+        long jitterNanos = world.random().nextLong(MIN_DELAY_NANOS, MAX_DELAY_NANOS);
+        lastDueNanos = Math.max(lastDueNanos, now + distanceNanos.getAsLong() + extraDelayNanos + jitterNanos);
         packets.add(packet);
         world.timers().after(Duration.ofNanos(lastDueNanos - now), arrival);
     }
