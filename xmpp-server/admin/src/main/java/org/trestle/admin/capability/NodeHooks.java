@@ -1,6 +1,8 @@
 package org.trestle.admin.capability;
 
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -31,8 +33,10 @@ public final class NodeHooks {
      *
      * @param soleCopies counts the files whose only intact copy is on a member
      * @param damagedCopies verifies this node's copies and counts the damaged ones; it blocks
+     * @param inOneSite counts, by site label, the files that have no copy outside that site
      */
-    public record FileCopies(ToLongFunction<NodeId> soleCopies, IntSupplier damagedCopies) {}
+    public record FileCopies(
+            ToLongFunction<NodeId> soleCopies, IntSupplier damagedCopies, Supplier<Map<String, Long>> inOneSite) {}
 
     private final BiConsumer<String, AutoCloseable> shutdown;
     private final List<Subsystem> subsystems = new CopyOnWriteArrayList<>();
@@ -47,6 +51,7 @@ public final class NodeHooks {
     private final List<ExternalPasswordVerifier> passwordVerifiers = new CopyOnWriteArrayList<>();
     private final List<UnaryOperator<SaslMechanisms>> mechanisms = new CopyOnWriteArrayList<>();
 
+    private final List<Supplier<List<SiteService>>> siteServices = new CopyOnWriteArrayList<>();
     private volatile SingleSignOn singleSignOn = SingleSignOn.NONE;
 
     /** @param shutdown receives the named resources that must be closed when the node stops */
@@ -100,6 +105,11 @@ public final class NodeHooks {
     /** Adds files to the verification of the store and to the check before a member is removed. */
     public void addFileCopies(FileCopies copies) {
         fileCopies.add(copies);
+    }
+
+    /** Adds edges or call bridges to the overview of the sites. The supplier must not block. */
+    public void addSiteServices(Supplier<List<SiteService>> services) {
+        siteServices.add(services);
     }
 
     /** Offers a service for file transfer to the XMPP features. */
@@ -168,6 +178,19 @@ public final class NodeHooks {
         return fileCopies.stream()
                 .mapToLong(files -> files.soleCopies().applyAsLong(member))
                 .sum();
+    }
+
+    /** Returns, by site label, the number of files that have no copy outside that site. Scans all file records. */
+    public Map<String, Long> countFilesInOneSite() {
+        Map<String, Long> counts = new TreeMap<>();
+        fileCopies.forEach(
+                files -> files.inOneSite().get().forEach((site, count) -> counts.merge(site, count, Long::sum)));
+        return counts;
+    }
+
+    /** Returns the enrolled edges and the connected call bridges that host spaces. Does not block. */
+    public List<SiteService> siteServices() {
+        return siteServices.stream().flatMap(source -> source.get().stream()).toList();
     }
 
     public int countDamagedCopies() {

@@ -27,7 +27,9 @@ public final class UploadCapability {
             .metric("upload.failures", "Uploads and downloads that failed because of the server or its storage.")
             .metric("upload.files", "Uploaded files and open slots in the cluster.")
             .metric("upload.transferred", "Bytes of files received from and sent to clients, by `direction`.")
-            .metric("upload.underreplicated", "Uploaded files that had too few copies at the latest check.")
+            .metric(
+                    "upload.underreplicated",
+                    "Uploaded files that had too few copies, or none in a second site, at the latest check.")
             .alarm(
                     UploadDiagnostics.UPLOAD_DISK_FULL,
                     "A node refuses uploads, because its disk has reached the reserve for its other data.")
@@ -66,7 +68,8 @@ public final class UploadCapability {
         hooks.addRoute(uploads.route());
         hooks.addAlarms(diagnostics);
         hooks.addBackupSection(new UploadBackup(uploads));
-        hooks.addFileCopies(new NodeHooks.FileCopies(uploads::soleCopies, uploads::countDamagedCopies));
+        hooks.addFileCopies(
+                new NodeHooks.FileCopies(uploads::soleCopies, uploads::countDamagedCopies, uploads::filesInOneSite));
         hooks.addSecrets(new UploadSettingsStore(node.cluster().tables())::secrets);
     }
 

@@ -4,8 +4,11 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.Cluster;
@@ -61,7 +64,7 @@ public final class UploadService implements FileTransferEndpoints.Uploads, AutoC
         store = new UploadStore(cluster.tables());
         settings = new UploadSettingsStore(cluster.tables());
         bucket = new S3BucketProvider(settings, cluster::self, buckets);
-        peers = new NodeBlobCopier(cluster.rpc(), disk, timers::nanos);
+        peers = new NodeBlobCopier(cluster, disk, timers::nanos);
         contents = new UploadContentStore(cluster, store, disk, peers, bucket);
         maintenance = new UploadMaintenance(contents, settings, timers, registry);
         slots = new SlotIssuer(cluster.tables(), store, settings, clock, registry);
@@ -103,7 +106,7 @@ public final class UploadService implements FileTransferEndpoints.Uploads, AutoC
      * node is out of service.
      */
     public long soleCopies(NodeId member) {
-        List<ClusterStatus.Peer> peers = cluster.status().peers();
+        List<ClusterStatus.Peer> peers = cluster.status().servers();
         List<NodeId> others = peers.stream()
                 .map(ClusterStatus.Peer::id)
                 .filter(id -> !id.equals(member))
@@ -119,6 +122,18 @@ public final class UploadService implements FileTransferEndpoints.Uploads, AutoC
                                 .filter(others::contains)
                                 .allMatch(holder -> maintenance.scrubber().reportsDamage(holder, upload)))
                 .count();
+    }
+
+    /** Returns, by site label, the number of files that have no copy outside that site. Scans all upload records. */
+    public Map<String, Long> filesInOneSite() {
+        List<NodeId> members = contents.members();
+        return store.all()
+                .flatMap(upload -> Stream.ofNullable(upload.stored()))
+                .filter(file -> !file.inS3())
+                .map(file -> contents.onlySite(
+                        file.holders().stream().filter(members::contains).toList()))
+                .filter(site -> !site.isEmpty())
+                .collect(Collectors.groupingBy(site -> site, Collectors.counting()));
     }
 
     /** Verifies this node's copies, starts the repair of the damaged ones, and returns their number. Blocks. */

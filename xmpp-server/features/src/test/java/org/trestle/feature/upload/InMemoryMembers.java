@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
@@ -29,6 +30,8 @@ import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalTables;
@@ -49,6 +52,13 @@ public final class InMemoryMembers implements Timers {
         public final ShiftedTimers clock = new ShiftedTimers(InMemoryMembers.this);
         public volatile boolean up = true;
         public volatile boolean diskStalled;
+
+        /** Whether requests to this member are dropped, so that they neither succeed nor fail. */
+        public volatile boolean silent;
+
+        /** The number of requests that other members have sent to this one. */
+        public final AtomicLong requests = new AtomicLong();
+
         public volatile int level = Cluster.LEVEL_VERIFIED_DATA;
 
         private final NodeId id = new NodeId("%016x".formatted(members.size() + 1));
@@ -112,7 +122,9 @@ public final class InMemoryMembers implements Timers {
                             true,
                             each.up,
                             Duration.ofMinutes(each.up || each.diskStalled ? 0 : 5),
-                            each.diskStalled))
+                            each.diskStalled,
+                            sites().placementOf(each.id),
+                            null))
                     .toList();
             NodeId leader = peers.stream()
                     .filter(ClusterStatus.Peer::up)
@@ -128,9 +140,20 @@ public final class InMemoryMembers implements Timers {
             return members.stream()
                     .filter(each -> each.id.equals(node) && each.up && up)
                     .findFirst()
-                    .map(each ->
-                            Objects.requireNonNull(each.handlers.get(subject)).apply(request))
+                    .map(each -> each.handle(subject, request))
                     .orElseGet(() -> CompletableFuture.failedFuture(new IOException("the node is unreachable")));
+        }
+
+        private CompletionStage<byte[]> handle(String subject, byte[] request) {
+            requests.incrementAndGet();
+            return silent
+                    ? new CompletableFuture<>()
+                    : Objects.requireNonNull(handlers.get(subject)).apply(request);
+        }
+
+        public void place(String site, boolean witness) {
+            tables.commit(
+                    Sites.record(Change.of(), id, new Placement(site, witness)).build());
         }
 
         @Override

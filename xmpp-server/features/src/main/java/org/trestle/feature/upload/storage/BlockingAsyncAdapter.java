@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -14,12 +15,14 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import org.trestle.cluster.api.FailureCauses;
 
 /** Connects the blocking code of this package with event loops and with the cluster's asynchronous interfaces. */
 public final class BlockingAsyncAdapter {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
     private static final int MAX_QUEUED_TASKS = 10_000;
 
     private BlockingAsyncAdapter() {}
@@ -74,8 +77,22 @@ public final class BlockingAsyncAdapter {
 
     /** Waits for a commit or an RPC. */
     public static <T> T await(CompletionStage<T> stage) throws IOException {
+        return awaitWhile(() -> true, stage);
+    }
+
+    /** Waits for an RPC, but only as long as the node that should answer it is up. */
+    static <T> T awaitWhile(BooleanSupplier isUp, CompletionStage<T> stage) throws IOException {
+        CountDownLatch done = new CountDownLatch(1);
+        CompletableFuture<T> result = stage.toCompletableFuture();
+        result.whenComplete((value, failure) -> done.countDown());
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         try {
-            return stage.toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            while (!done.await(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS) && System.nanoTime() - deadline < 0) {
+                if (!isUp.getAsBoolean()) {
+                    throw new IOException("the node has gone down");
+                }
+            }
+            return result.get(0, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException failure) {
             throw new IOException(FailureCauses.describe(failure), failure);
         } catch (InterruptedException stopping) {

@@ -13,6 +13,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.VersionedEncoding;
@@ -34,6 +35,7 @@ public final class NodeBlobCopier implements AutoCloseable {
     private static final Duration INCOMING_TIMEOUT = Duration.ofMinutes(1);
 
     private final NodeRpc rpc;
+    private final Predicate<NodeId> isUp;
     private final DiskBlobStore disk;
     private final LongSupplier nanos;
 
@@ -66,8 +68,10 @@ public final class NodeBlobCopier implements AutoCloseable {
         }
     }
 
-    public NodeBlobCopier(NodeRpc rpc, DiskBlobStore disk, LongSupplier nanos) {
-        this.rpc = rpc;
+    public NodeBlobCopier(Cluster cluster, DiskBlobStore disk, LongSupplier nanos) {
+        this.rpc = cluster.rpc();
+        this.isUp = node ->
+                cluster.status().servers().stream().anyMatch(peer -> peer.id().equals(node) && peer.up());
         this.disk = disk;
         this.nanos = nanos;
         rpc.register(READ, request -> BlockingAsyncAdapter.submit(executor, () -> serveRead(Piece.decode(request))));
@@ -80,7 +84,7 @@ public final class NodeBlobCopier implements AutoCloseable {
         try (InputStream content = disk.open(blob, 0)) {
             for (long offset = 0; offset < size; offset += WRITE_PIECE_BYTES) {
                 Piece piece = new Piece(blob, size, offset, content.readNBytes(WRITE_PIECE_BYTES));
-                response = BlockingAsyncAdapter.await(rpc.callBulk(node, WRITE, piece.encode()));
+                response = call(node, WRITE, piece.encode());
             }
         }
         if (!sha256.equals(new String(response, UTF_8))) {
@@ -106,14 +110,21 @@ public final class NodeBlobCopier implements AutoCloseable {
 
             private InputStream current() throws IOException {
                 if (piece.available() == 0 && offset < size) {
-                    byte[] bytes = BlockingAsyncAdapter.await(
-                            rpc.callBulk(node, READ, new Piece(blob, size, offset, new byte[0]).encode()));
+                    byte[] bytes = call(node, READ, new Piece(blob, size, offset, new byte[0]).encode());
                     offset += bytes.length;
                     piece = new ByteArrayInputStream(bytes);
                 }
                 return piece;
             }
         };
+    }
+
+    /** Sends a bulk request. Fails as soon as the node is down, which is much sooner than the request would time out. */
+    byte[] call(NodeId node, String subject, byte[] request) throws IOException {
+        if (!isUp.test(node)) {
+            throw new IOException("node " + node + " is down");
+        }
+        return BlockingAsyncAdapter.awaitWhile(() -> isUp.test(node), rpc.callBulk(node, subject, request));
     }
 
     private byte[] serveRead(Piece wanted) throws IOException {

@@ -23,6 +23,8 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.Sites;
 import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.feature.upload.catalog.UploadStore;
 import org.trestle.store.blob.BlobStore;
@@ -90,24 +92,32 @@ public final class UploadContentStore {
     /**
      * Copies a local blob to the bucket or to a second node, so that it survives the loss of this node. If the bucket
      * fails, the file stays on the disks until {@link UploadRepairer} moves it.
+     *
+     * <p>The second node must be in another site, unless no such node is up. A node that has its quorum from a witness
+     * alone keeps the only copy until another node returns.
      */
     public UploadRecord.Stored replicate(String blob, long size, String sha256) throws IOException {
         UploadRecord.Stored local = new UploadRecord.Stored(blob, sha256, List.of(cluster.self()), false);
         if (bucket.isEnabled() && bucket.failure() == null && copyToBucket(local, size)) {
             return local.at(List.of(), true);
         }
-        if (cluster.status().voters() < COPIES) {
+        List<NodeId> self = local.holders();
+        List<NodeId> candidates = candidates(blob, self);
+        ClusterStatus status = cluster.status();
+        boolean hasWitness = status.servers().size() < status.peers().size();
+        if (status.voters() < COPIES || (candidates.isEmpty() && hasWitness && cluster.serving())) {
             return local;
         }
         IOException failure = new IOException("no other node is reachable");
-        for (NodeId node : rankedNodes(blob)) {
-            if (!node.equals(cluster.self())) {
-                try {
-                    peers.send(node, blob, size, sha256);
-                    return local.at(List.of(cluster.self(), node), false);
-                } catch (IOException unusable) {
-                    failure = unusable;
-                }
+        for (NodeId node : candidates) {
+            if (!addsSite(node, self) && candidates(blob, self).stream().anyMatch(other -> addsSite(other, self))) {
+                throw new IOException("no node in another site could store a copy: " + failure.getMessage(), failure);
+            }
+            try {
+                peers.send(node, blob, size, sha256);
+                return local.at(List.of(cluster.self(), node), false);
+            } catch (IOException unusable) {
+                failure = unusable;
             }
         }
         throw new IOException("no second node could store a copy: " + failure.getMessage(), failure);
@@ -142,15 +152,36 @@ public final class UploadContentStore {
     }
 
     /**
-     * Returns the voting members that are up, sorted by a hash of the blob name and the node ID. All nodes therefore
-     * compute the same order for one blob, while different blobs get different orders.
+     * Returns the voting members that are up and are no witnesses, sorted by a hash of the blob name and the node ID. All
+     * nodes therefore compute the same order for one blob, while different blobs get different orders.
      */
     List<NodeId> rankedNodes(String blob) {
-        return cluster.status().peers().stream()
+        return cluster.status().servers().stream()
                 .filter(peer -> peer.voting() && peer.up())
                 .map(ClusterStatus.Peer::id)
                 .sorted(Comparator.comparing(node -> UUID.nameUUIDFromBytes((blob + node).getBytes(UTF_8))))
                 .toList();
+    }
+
+    /** Returns the nodes that could store a further copy. Those in a site that has no copy yet are first. */
+    List<NodeId> candidates(String blob, List<NodeId> holders) {
+        return rankedNodes(blob).stream()
+                .filter(node -> !holders.contains(node))
+                .sorted(Comparator.comparing(node -> !addsSite(node, holders)))
+                .toList();
+    }
+
+    /** Returns whether the node shares its site with none of the holders. A node without a label shares it with nobody. */
+    boolean addsSite(NodeId node, List<NodeId> holders) {
+        Sites sites = cluster.sites();
+        return holders.stream().noneMatch(holder -> Placement.isSameSite(sites.siteOf(node), sites.siteOf(holder)));
+    }
+
+    /** Returns the site of all the holders, or an empty string if they are in several sites or have no label. */
+    public String onlySite(List<NodeId> holders) {
+        List<String> sites =
+                holders.stream().map(cluster.sites()::siteOf).distinct().toList();
+        return sites.size() == 1 ? sites.get(0) : "";
     }
 
     /**
@@ -165,7 +196,7 @@ public final class UploadContentStore {
     /**
      * Returns the locations from which to try reading a file, in order: the local disk, the S3 bucket, the recorded
      * holders, and then the other nodes. The other nodes are included because they may have a copy after a restore from
-     * a backup.
+     * a backup. Within each group, the nodes of this site are first.
      */
     List<Source> sources(UploadRecord upload, UploadRecord.Stored known) {
         UploadRecord current = store.get(upload.id());
@@ -183,7 +214,8 @@ public final class UploadContentStore {
         }
         rankedNodes(file.blob()).stream()
                 .filter(node -> !node.equals(cluster.self()))
-                .sorted(Comparator.comparing(node -> !file.holders().contains(node)))
+                .sorted(Comparator.comparing((NodeId node) -> !file.holders().contains(node))
+                        .thenComparing(cluster.sites().nearestTo(cluster.sites().siteOf(cluster.self()))))
                 .forEach(node -> sources.add(offset -> peers.open(node, file.blob(), upload.size(), offset)));
         return sources;
     }

@@ -54,7 +54,7 @@ public final class UploadMaintenance implements AutoCloseable {
     /**
      * The result of the latest maintenance pass over all uploaded files.
      *
-     * @param underReplicated the number of files with too few copies
+     * @param underReplicated the number of files with too few copies, or with all copies in one of several sites
      * @param failed the number of files that this node failed to copy
      * @param reason the cause of one of these failures
      * @param hasSpace whether this node's disk has space for a file of the maximum size
@@ -130,8 +130,11 @@ public final class UploadMaintenance implements AutoCloseable {
         }
         long now = timers.nanos();
         // Start a new maintenance pass if node availability has changed since the last one: a node has failed, has
-        // returned, or has been down so long that its copies no longer count.
-        List<Object> alive = List.of(repairer.aliveNodes(), cluster.status().votersUp());
+        // returned, has another site label, or has been down so long that its copies no longer count.
+        List<Object> alive = List.of(
+                repairer.aliveNodes(),
+                cluster.status().votersUp(),
+                contents.members().stream().map(cluster.sites()::siteOf).toList());
         boolean due = passWanted.getAndSet(false) || now - nextPassNanos >= 0 || !alive.equals(aliveAtLastPass);
         if (due) {
             aliveAtLastPass = alive;

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -20,8 +21,8 @@ import org.trestle.store.blob.NoSpaceException;
 import org.trestle.store.blob.VerifyingInputStream;
 
 /**
- * Repairs the replication of uploaded files, so that each is on two nodes or in the S3 bucket. Every node runs a
- * repairer, one file at a time, and conditional commits resolve races between them. A copy is listed in the file's
+ * Repairs the replication of uploaded files, so that each is in the S3 bucket or on two nodes, which are in different
+ * sites if possible. Every node runs a repairer, one file at a time, and conditional commits resolve races between them. A copy is listed in the file's
  * record only after it is complete, and is deleted only after the record no longer lists it. Confined to the
  * maintenance thread.
  */
@@ -56,7 +57,7 @@ final class UploadRepairer {
      * nodes count as replicas.
      */
     Set<NodeId> aliveNodes() {
-        return cluster.status().peers().stream()
+        return cluster.status().servers().stream()
                 .filter(peer -> peer.voting() && downtime(peer).compareTo(HOLDER_TIMEOUT) < 0)
                 .map(ClusterStatus.Peer::id)
                 .collect(Collectors.toSet());
@@ -77,9 +78,15 @@ final class UploadRepairer {
         alive = aliveNodes();
     }
 
-    /** Returns whether a file is in the bucket, or on as many nodes as it should be. */
+    /** Returns whether a file is in the bucket, or on as many nodes and in as many sites as it should be. */
     boolean isSafe(UploadRecord.Stored file) {
-        return file.inS3() || liveHolders(file).size() >= wantedCopies();
+        return file.inS3() || areEnough(liveHolders(file));
+    }
+
+    private boolean areEnough(List<NodeId> holders) {
+        return holders.size() >= wantedCopies()
+                && (contents.onlySite(holders).isEmpty()
+                        || alive.stream().noneMatch(node -> contents.addsSite(node, holders)));
     }
 
     private int wantedCopies() {
@@ -106,26 +113,35 @@ final class UploadRepairer {
             ensureLocalCopy(upload, file);
             if (toBucket && contents.bucket.failure() == null && isFirstHolderUp(file)) {
                 moveToBucket(upload, file);
-            } else if (file.inS3() && holders.size() >= wantedCopies()) {
+            } else if (file.inS3() && areEnough(holders)) {
                 save(upload, file.at(holders, false));
             }
-        } else if (holders.size() < wantedCopies() && isOwnTurn(upload, file, holders)) {
+        } else if (holders.size() >= wantedCopies()) {
+            if (!areEnough(holders) && contents.addsSite(self, holders) && isOwnTurn(upload, file, holders)) {
+                ensureLocalCopy(upload, file);
+                // This copy replaces one of those that share a site.
+                NodeId kept = firstHolderUp(file).orElse(holders.get(0));
+                save(upload, file.at(List.of(kept, self), false));
+            }
+        } else if (isOwnTurn(upload, file, holders)) {
             ensureLocalCopy(upload, file);
             // A node that is down is normally removed from the file's list of holders. If the file still has too few
             // copies on live nodes, keep such nodes in the list, because they may return with their copies.
             List<NodeId> now = new ArrayList<>(
                     holders.size() + 1 < UploadContentStore.COPIES ? membersAmong(file.holders()) : holders);
             now.add(self);
-            save(upload, file.at(now, file.inS3() && holders.size() + 1 < wantedCopies()));
+            save(upload, file.at(now, file.inS3() && !areEnough(liveHolders(file.at(now, true)))));
         }
     }
 
     private boolean isFirstHolderUp(UploadRecord.Stored file) {
+        return firstHolderUp(file).filter(cluster.self()::equals).isPresent();
+    }
+
+    private Optional<NodeId> firstHolderUp(UploadRecord.Stored file) {
         return contents.rankedNodes(file.blob()).stream()
                 .filter(file.holders()::contains)
-                .findFirst()
-                .filter(cluster.self()::equals)
-                .isPresent();
+                .findFirst();
     }
 
     private List<NodeId> membersAmong(List<NodeId> nodes) {
@@ -140,12 +156,9 @@ final class UploadRepairer {
     private boolean isOwnTurn(UploadRecord upload, UploadRecord.Stored file, List<NodeId> holders) throws IOException {
         int passes = waited.getOrDefault(upload.id(), 0);
         stillWaiting.put(upload.id(), passes + 1);
-        int rank = contents.rankedNodes(file.blob()).stream()
-                .filter(node -> !holders.contains(node))
-                .toList()
-                .indexOf(cluster.self());
+        int rank = contents.candidates(file.blob(), holders).indexOf(cluster.self());
         return rank >= 0
-                && (rank < wantedCopies() - holders.size() + passes
+                && (rank < Math.max(1, wantedCopies() - holders.size()) + passes
                         || contents.disk.size(file.blob()) == upload.size());
     }
 

@@ -152,13 +152,9 @@ public final class UploadScrubber implements AutoCloseable {
         if (holder.equals(contents.cluster.self())) {
             return isDamaged(upload);
         }
-        if (contents.cluster.status().peers().stream()
-                .noneMatch(peer -> peer.id().equals(holder) && peer.up())) {
-            return false;
-        }
+
         try {
-            byte[] reply = BlockingAsyncAdapter.await(
-                    contents.cluster.rpc().callBulk(holder, CHECK, upload.id().getBytes(UTF_8)));
+            byte[] reply = contents.peers.call(holder, CHECK, upload.id().getBytes(UTF_8));
             return reply.length == 1 && reply[0] == 1;
         } catch (IOException unanswered) {
             return false;
