@@ -5,6 +5,7 @@ import ICAL from "ical.js";
 import { calendarFile } from "../../../../xmpp-server/admin/src/main/resources/web/guest/calendar.js";
 import { splitLinks } from "../../../../xmpp-server/admin/src/main/resources/web/guest/links.js";
 import { assess, QualityRating } from "../../../../xmpp-server/admin/src/main/resources/web/guest/quality.js";
+import { selectIceServers } from "../../../../xmpp-server/admin/src/main/resources/web/guest/relays.js";
 
 test("a calendar program reads back any meeting name", () => {
   const link = "https://join.example.com/join/1000?secret=a-b_c", start = new Date("2027-03-28T00:30:00Z");
@@ -67,4 +68,18 @@ test("the status names the connection that is at fault", () => {
     assert.equal(`${summary} ${jid}`.trim(), expected, JSON.stringify([mediaServer, links]));
   }
   assert.equal(assess(false, server("good"), []).summary, "reconnecting");
+});
+
+test("a participant has a relay in another site for each transport", () => {
+  const select = (/** @type {string[]} */ ...sites) => {
+    const services = sites.flatMap((site, index) => ["turn udp 3478", "turn tcp 3478", "turns tcp 5349", "turns tcp 443"].map((service) => {
+      const [type, transport, port] = service.split(" ");
+      const attributes = new Map(Object.entries({ type, transport, port, site, host: `r${index}`, username: "user" }));
+      return { getAttribute: (/** @type {string} */ name) => attributes.get(name) };
+    }));
+    return selectIceServers(/** @type {any} */ ({ getElementsByTagNameNS: () => services })).map(({ urls }) => String(urls).replace("?transport=", " "));
+  };
+  assert.deepEqual(select("", "", ""), ["turn:r0:3478 udp", "turn:r1:3478 udp", "turn:r0:3478 tcp", "turns:r0:5349 tcp", "turns:r0:443 tcp"]);
+  assert.deepEqual(select("east", "east", "west"),
+    ["turn:r0:3478 udp", "turn:r2:3478 udp", "turn:r0:3478 tcp", "turn:r2:3478 tcp", "turns:r0:5349 tcp", "turns:r0:443 tcp", "turns:r2:443 tcp"]);
 });

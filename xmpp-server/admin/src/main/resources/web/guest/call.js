@@ -15,7 +15,7 @@ const OCCUPANT = 'http://jabber.org/protocol/muc#user';
 const SERVICES = 'urn:xmpp:extdisco:2';
 /** The interval between pings to the call bridge, and the time after which an unanswered ping suggests a failure. */
 const PING_MILLIS = 1_000, PING_TIMEOUT_MILLIS = 600;
-const JOIN_TIMEOUT_MILLIS = 5_000, RETRY_MILLIS = 400;
+const JOIN_TIMEOUT_MILLIS = 5_000, RETRY_MILLIS = 400, MOVE_CHECK_MILLIS = 750;
 /** How long the page tries to enter a call, and to return to one. */
 const ENTER_LIMIT_MILLIS = 30_000, REJOIN_LIMIT_MILLIS = 180_000;
 /** How long the tile of a participant stays after a rejoin, while that participant rejoins too. */
@@ -200,6 +200,12 @@ export class Call extends EventTarget {
     return true;
   }
 
+  /** Returns whether the server names another bridge than the one that the ticket is for. */
+  async #hasMoved() {
+    const next = this.isSpace ? await requestTicket(this.client, {ticket: this.receipt || this.admission.ticket}).catch(() => null) : null;
+    return next !== null && next.instance !== this.admission.instance;
+  }
+
   /**
    * Sends the join presence and waits for the bridge's answer.
    * @param {boolean} again
@@ -210,9 +216,14 @@ export class Call extends EventTarget {
     if (again && !this.isSpace) this.#sendUnavailable();
     return new Promise((resolve, reject) => {
       const timeout = setTimeout(() => finish(new Error('the call bridge did not answer')), JOIN_TIMEOUT_MILLIS);
+      // A bridge that is cut off never answers, and the server moves the call sooner than the join times out.
+      const watch = setInterval(async () => {
+        if (await this.#hasMoved() && this.#joining?.finish === finish) finish(new Error('the call has moved'));
+      }, MOVE_CHECK_MILLIS);
       /** @param {Error} [failure] */
       const finish = (failure) => {
         clearTimeout(timeout);
+        clearInterval(watch);
         this.#joining = null;
         if (failure) reject(failure);
         else resolve();

@@ -11,7 +11,7 @@ const TIMEOUT_MILLIS = 40_000;
  */
 
 /**
- * Returns the nearest relay for each transport, plus a fallback. More would slow down call setup.
+ * Returns the nearest relay for each transport, plus a fallback, which is in another site if there is one. More would slow down call setup.
  * @param {Element} answer
  * @returns {RTCIceServer[]}
  */
@@ -21,15 +21,21 @@ export function selectIceServers(answer) {
     /** @param {string} name */
     const attribute = (name) => service.getAttribute(name) ?? '';
     const host = attribute('host').includes(':') ? `[${attribute('host')}]` : attribute('host');
-    return {type: attribute('type'), transport: attribute('transport') || 'udp', host, port: attribute('port'), username: attribute('username'), credential: attribute('password')};
+    return {type: attribute('type'), transport: attribute('transport') || 'udp', host, port: attribute('port'), site: attribute('site'),
+      username: attribute('username'), credential: attribute('password')};
   };
   const relays = [...answer.getElementsByTagNameNS(SERVICES, 'service')].map(read).filter(({type, username}) => type.startsWith('turn') && username);
-  const [nearest, second] = relays.filter(({type, transport}) => type === 'turn' && transport === 'udp');
-  const tls = relays.filter(({type}) => type === 'turns').slice(0, 2);
+  const udp = relays.filter(({type, transport}) => type === 'turn' && transport === 'udp');
+  const tls = relays.filter(({type}) => type === 'turns');
   const tcp = relays.filter(({type, transport}) => type === 'turn' && transport === 'tcp');
   // Some networks allow only port 443, and TLS on that port requires a certificate that the browser trusts.
   const shared = tcp.find(({port}) => port === '443');
-  return [...new Set([nearest, second, tcp[0], shared, ...tls])].flatMap((each) => (each
+  /** @param {typeof relays} list */
+  const inOtherSite = (list) => {
+    const others = list.filter(({site}) => site && site !== list[0].site);
+    return others.find(({port}) => port === '443') ?? others[0];
+  };
+  return [...new Set([udp[0], inOtherSite(udp) ?? udp[1], tcp[0], shared, inOtherSite(tcp), ...tls.slice(0, 2), inOtherSite(tls)])].flatMap((each) => (each
     ? [{urls: `${each.type}:${each.host}:${each.port}?transport=${each.transport}`, username: each.username, credential: each.credential}] : []));
 }
 

@@ -123,6 +123,7 @@ final class XmppAndTurnWiring {
         externalRelays = new ExternalTurnServerStore(cluster.tables(), resolver::addresses);
         edges = new EdgeService(new EdgeService.Dependencies(
                 config.node().name(),
+                options.cluster().placement().site(),
                 cluster,
                 settings,
                 changes,

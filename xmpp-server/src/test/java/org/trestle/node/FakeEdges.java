@@ -49,7 +49,8 @@ final class FakeEdges implements EdgeAdminOperations {
             24000,
             29999,
             3000,
-            0);
+            0,
+            "");
 
     private final EdgeStore store;
 

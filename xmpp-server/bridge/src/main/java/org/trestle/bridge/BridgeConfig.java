@@ -18,6 +18,7 @@ import org.trestle.runtime.config.Options;
  * @param janus the Janus program
  * @param participants the maximum number of participants in a call through Janus
  * @param data the directory for generated files, or null for the default
+ * @param site the site label; empty if the bridge has none
  */
 public record BridgeConfig(
         @Nullable String domain,
@@ -27,7 +28,8 @@ public record BridgeConfig(
         MediaChoice media,
         Path janus,
         int participants,
-        @Nullable Path data) {
+        @Nullable Path data,
+        String site) {
     /**
      * How the bridge carries media: through the Janus media server, or directly between the participants (mesh).
      * {@code AUTO} selects Janus if it can run on this host, and the mesh otherwise.
@@ -65,7 +67,8 @@ public record BridgeConfig(
                 options.choice("trestle.bridge.media", MediaChoice.class),
                 options.path("trestle.bridge.janus"),
                 options.count("trestle.bridge.participants", 2, MAX_PARTICIPANTS),
-                options.pathOrNull("trestle.bridge.data"));
+                options.pathOrNull("trestle.bridge.data"),
+                options.site());
     }
 
     private static String fingerprint(String text) {

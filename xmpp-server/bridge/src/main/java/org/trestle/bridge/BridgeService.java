@@ -66,7 +66,7 @@ public final class BridgeService implements AutoCloseable {
         resolver = Executors.newFixedThreadPool(2, new DefaultThreadFactory("bridge-resolver", true));
         link = new FailoverLink(
                 new FailoverLink.Settings(
-                        DomainJid.of(domain), secret, config.nodes(), config.fingerprints(), resolver),
+                        DomainJid.of(domain), secret, config.site(), config.nodes(), config.fingerprints(), resolver),
                 loop);
         if (settings == null) {
             janus = null;

@@ -82,7 +82,8 @@ public final class EdgeAddresses {
                 turn.relayPorts().first(),
                 turn.relayPorts().last(),
                 (int) edge.timeout().toMillis(),
-                edge.serverPort());
+                edge.serverPort(),
+                edge.site());
     }
 
     static List<PortCheck.Port> ports(EdgeConfig edge) {

@@ -21,6 +21,7 @@ import org.trestle.turn.policy.IpNetwork;
  * @param publicAddress the public address that a static NAT maps to {@code outer}, or null
  * @param proxies the load balancers, whose connections begin with a PROXY protocol header
  * @param timeout the time after which a silent control connection to a node is considered lost
+ * @param site the site label; empty if the edge has none
  */
 public record EdgeConfig(
         Path data,
@@ -35,7 +36,8 @@ public record EdgeConfig(
         List<IpNetwork> proxies,
         Duration timeout,
         int maxConnections,
-        int maxPendingPerAddress) {
+        int maxPendingPerAddress,
+        String site) {
     private static final String EDGE = "trestle.edge.";
     private static final int MAX_COUNT = 1_000_000;
 
@@ -53,7 +55,8 @@ public record EdgeConfig(
                 options.list(EDGE + "proxies", "a list of networks, such as [\"10.1.0.0/16\"]", IpNetwork::of),
                 options.duration(EDGE + "timeout", AdvertisedEdgeConfig.MIN_TIMEOUT, AdvertisedEdgeConfig.MAX_TIMEOUT),
                 options.count(EDGE + "limits.connections", 1, MAX_COUNT),
-                options.count(EDGE + "limits.pending-per-address", 1, MAX_COUNT));
+                options.count(EDGE + "limits.pending-per-address", 1, MAX_COUNT),
+                options.site());
         InetAddress outside = config.publicAddress();
         if (outside != null && (outside.isAnyLocalAddress() || outside.isMulticastAddress())) {
             throw options.invalid(

@@ -25,7 +25,7 @@ import org.trestle.edge.protocol.TunnelIdentity;
 final class EnrollmentTest {
     private static final TunnelIdentity CLUSTER = TunnelIdentity.create("cluster", new SecureRandom());
     private static final TunnelIdentity OTHER = TunnelIdentity.create("other", new SecureRandom());
-    private static final ControlMessage HELLO = new ControlMessage.Hello(ControlMessage.VERSION, "a", "1", "a");
+    private static final ControlMessage HELLO = new ControlMessage.Hello(ControlMessage.VERSION, "a", "1", "a", "");
 
     private TestEdge edge;
 
@@ -89,7 +89,7 @@ final class EnrollmentTest {
     void aLinkMustBeginWithAGreetingOfThisVersion() throws Exception {
         assertAdmitted(CLUSTER, enroll(edge.token()));
 
-        assertRefused("version", CLUSTER, new ControlMessage.Hello(ControlMessage.VERSION + 1, "a", "1", "a"));
+        assertRefused("version", CLUSTER, new ControlMessage.Hello(ControlMessage.VERSION + 1, "a", "1", "a", ""));
         assertRefused("version", OTHER, new ControlMessage.Revoke());
     }
 
@@ -116,7 +116,7 @@ final class EnrollmentTest {
             browser.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             TestEdge.assertClosed(browser);
             stranger.send(new ControlMessage.Hello(
-                    ControlMessage.VERSION, "a", "1", "n".repeat(ControlCodec.MAX_GREETING_BYTES)));
+                    ControlMessage.VERSION, "a", "1", "n".repeat(ControlCodec.MAX_GREETING_BYTES), ""));
             TestEdge.assertClosed(stranger.socket());
 
             assertEquals(

@@ -113,6 +113,19 @@ final class ForwardingTest {
     }
 
     @Test
+    void theNodesOfTheOwnSiteGetTheClientsWhileTheyAcceptThem() throws Exception {
+        TestEdge edge = edge("site = west");
+        MockNode remote = keep(MockNode.servingIn("east", edge, CLUSTER, "a", "a", "b"));
+        MockNode nearby = keep(MockNode.servingIn("west", edge, CLUSTER, "b", "a", "b"));
+        edge.awaitPorts(true);
+        for (int i = 0; i < 12; i++) {
+            assertForwards(pair(edge, nearby));
+        }
+        nearby.heartbeat(false);
+        assertForwards(pair(edge, remote));
+    }
+
+    @Test
     void aTicketWorksOnce() throws Exception {
         TestEdge edge = edge("");
         MockNode node = node(edge, "a", "a");

@@ -44,8 +44,13 @@ final class MockNode implements AutoCloseable {
 
     /** Connects as a serving node of a cluster with these members. */
     static MockNode serving(TestEdge edge, TunnelIdentity identity, String id, String... members) throws IOException {
+        return servingIn("", edge, identity, id, members);
+    }
+
+    static MockNode servingIn(String site, TestEdge edge, TunnelIdentity identity, String id, String... members)
+            throws IOException {
         MockNode node = new MockNode(edge, identity);
-        node.send(new ControlMessage.Hello(ControlMessage.VERSION, id, "instance of " + id, id));
+        node.send(new ControlMessage.Hello(ControlMessage.VERSION, id, "instance of " + id, id, site));
         assertInstanceOf(ControlMessage.Welcome.class, node.next());
         node.send(new ControlMessage.Configure(
                 new EdgePolicy(Set.of(members), false, Set.of("join.example.net"), CredentialSnapshot.EMPTY)));

@@ -199,6 +199,7 @@ public final class CallRegistry {
         List<HostedCall> listed = List.copyOf(calls.values());
         Element.Builder host = Element.of("host", CallProtocol.NAMESPACE)
                 .attribute("instance", instance)
+                .attribute("site", link.site())
                 .attribute("media", backend.mode())
                 .attribute("capacity", String.valueOf(backend.capacity()));
         for (HostedCall call : listed) {

@@ -1,5 +1,6 @@
 package org.trestle.bridge.janus;
 
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -7,8 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.bridge.link.BridgeClusterLink;
+import org.trestle.cluster.api.Placement;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.json.Json;
 import org.trestle.protocol.stanza.Iq;
@@ -23,8 +26,8 @@ final class JanusTurnCredentials {
     private static final String EXTDISCO = "urn:xmpp:extdisco:2";
 
     /**
-     * The number of TURN relays given to Janus: the nearest one and one spare. Each relay costs one allocation per peer
-     * connection.
+     * The number of TURN relays given to Janus: the nearest one and one spare, which is in another site if possible. Each
+     * relay costs one allocation per peer connection.
      */
     private static final int MAX_RELAYS = 2;
 
@@ -42,26 +45,31 @@ final class JanusTurnCredentials {
      * @param connection a random ID, which is also the secret with which Janus retrieves the result
      */
     CompletionStage<Void> prepare(String connection) {
-        return link.ask(Iq.Type.GET, Element.of("services", EXTDISCO).build()).thenCompose(answer -> {
-            List<Element> relays = relays(answer.child("services", EXTDISCO));
-            if (relays.isEmpty()) {
-                // Without a TURN relay, Janus offers only its own addresses as candidates.
-                return CompletableFuture.completedFuture(null);
-            }
-            Element nearest = relays.get(0);
-            Element request = Element.of("credentials", EXTDISCO)
-                    .child(Element.of("service", EXTDISCO)
-                            .attribute("type", "turn")
-                            .attribute("host", nearest.attribute("host"))
-                            .attribute("port", nearest.attribute("port"))
-                            .build())
-                    .build();
-            return link.ask(BareJid.of(connection, link.domain().domain()), Iq.Type.GET, request)
-                    .thenAccept(issued -> {
-                        List<Element> own = relays(issued.child("credentials", EXTDISCO));
-                        answers.put(connection, json(own.isEmpty() ? nearest : own.get(0), relays));
-                    });
-        });
+        return link.ask(
+                        Iq.Type.GET,
+                        Element.of("services", EXTDISCO)
+                                .attribute("site", link.site())
+                                .build())
+                .thenCompose(answer -> {
+                    List<Element> relays = relays(answer.child("services", EXTDISCO));
+                    if (relays.isEmpty()) {
+                        // Without a TURN relay, Janus offers only its own addresses as candidates.
+                        return CompletableFuture.completedFuture(null);
+                    }
+                    Element nearest = relays.get(0);
+                    Element request = Element.of("credentials", EXTDISCO)
+                            .child(Element.of("service", EXTDISCO)
+                                    .attribute("type", "turn")
+                                    .attribute("host", nearest.attribute("host"))
+                                    .attribute("port", nearest.attribute("port"))
+                                    .build())
+                            .build();
+                    return link.ask(BareJid.of(connection, link.domain().domain()), Iq.Type.GET, request)
+                            .thenAccept(issued -> {
+                                List<Element> own = relays(issued.child("credentials", EXTDISCO));
+                                answers.put(connection, json(own.isEmpty() ? nearest : own.get(0), relays));
+                            });
+                });
     }
 
     /** Returns the answer of the TURN REST API for a connection, or null if it has no relays. */
@@ -93,9 +101,16 @@ final class JanusTurnCredentials {
                 .toList();
         List<Element> preferred = best.isEmpty() ? usable : best;
         Set<String> hosts = new HashSet<>();
-        return preferred.stream()
+        List<Element> distinct = preferred.stream()
                 .filter(service -> text(service, "password").equals(text(preferred.get(0), "password")))
                 .filter(service -> hosts.add(text(service, "host")))
+                .toList();
+        return Stream.concat(
+                        distinct.stream().limit(1),
+                        distinct.stream()
+                                .skip(1)
+                                .sorted(Comparator.comparing(service ->
+                                        Placement.isSameSite(text(distinct.get(0), "site"), text(service, "site")))))
                 .limit(MAX_RELAYS)
                 .toList();
     }

@@ -1,6 +1,7 @@
 package org.trestle.bridge.link;
 
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -14,6 +15,11 @@ import org.trestle.protocol.xml.Element;
 public interface BridgeClusterLink {
     /** Returns the bridge's own domain. */
     DomainJid domain();
+
+    /** Returns the bridge's site label, or null if it has none. */
+    default @Nullable String site() {
+        return null;
+    }
 
     /** Sends a stanza, whose sender must be in the bridge's domain. It is resent if the connection fails. */
     void send(Stanza stanza);

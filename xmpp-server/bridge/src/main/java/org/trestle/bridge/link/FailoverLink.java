@@ -15,6 +15,7 @@ import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +41,8 @@ import org.trestle.protocol.xml.Element;
 
 /**
  * Keeps the bridge connected to two nodes, or to one if only one is configured. It sends over the older connection and
- * receives over both, so the loss of one node loses no stanza. Confined to the bridge's event loop, which must use NIO.
+ * receives over both, so the loss of one node loses no stanza. If both fall silent, as they do when their site is cut
+ * off, it tries further nodes at once. Confined to the bridge's event loop, which must use NIO.
  */
 public final class FailoverLink implements BridgeClusterLink, NodeConnection.Events {
     private static final Logger log = LoggerFactory.getLogger(FailoverLink.class);
@@ -55,6 +57,9 @@ public final class FailoverLink implements BridgeClusterLink, NodeConnection.Eve
     private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(3);
 
     private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(10);
+    /** How often a bridge with a site label tries to return to its preferred nodes. */
+    private static final Duration RETURN_INTERVAL = Duration.ofSeconds(5);
+
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
 
     /** The delay before the next attempt after a node has refused the bridge or has closed its stream. */
@@ -63,12 +68,19 @@ public final class FailoverLink implements BridgeClusterLink, NodeConnection.Eve
     /**
      * The settings for the call bridge's connections to the nodes.
      *
+     * @param site the bridge's site label, or an empty string. A bridge with a label returns to the first nodes when
+     *     they are available again
      * @param nodes the addresses of the nodes' component ports, in order of preference
      * @param fingerprints the fingerprints of the trusted node certificates; see {@link NodeTrustManager}
      * @param resolver runs the name lookups and the TLS setup, which block
      */
     public record Settings(
-            DomainJid domain, String secret, List<NodeAddress> nodes, List<String> fingerprints, Executor resolver) {}
+            DomainJid domain,
+            String secret,
+            String site,
+            List<NodeAddress> nodes,
+            List<String> fingerprints,
+            Executor resolver) {}
 
     private final Settings settings;
     private final EventLoop loop;
@@ -90,6 +102,12 @@ public final class FailoverLink implements BridgeClusterLink, NodeConnection.Eve
 
     private @Nullable Future<?> ticks;
     private int nextNode;
+    private long nextReturnNanos = System.nanoTime();
+
+    /** When the latest connection was authenticated. */
+    private long authenticatedNanos;
+
+    private @Nullable NodeConnection newest;
 
     public FailoverLink(Settings settings, EventLoop loop) {
         this.settings = settings;
@@ -129,6 +147,11 @@ public final class FailoverLink implements BridgeClusterLink, NodeConnection.Eve
     @Override
     public DomainJid domain() {
         return settings.domain();
+    }
+
+    @Override
+    public @Nullable String site() {
+        return settings.site().isEmpty() ? null : settings.site();
     }
 
     @Override
@@ -174,8 +197,7 @@ public final class FailoverLink implements BridgeClusterLink, NodeConnection.Eve
     }
 
     private void tick() {
-        boolean anyResponsive = connections.stream()
-                .anyMatch(each -> each.isAuthenticated() && each.silentNanos() < 2 * PROBE_AFTER.toNanos());
+        boolean anyResponsive = connections.stream().anyMatch(FailoverLink::isResponsive);
         Duration timeout = anyResponsive ? FAILOVER_TIMEOUT : SILENCE_TIMEOUT;
         for (NodeConnection connection : List.copyOf(connections)) {
             if (connection.silentNanos() > timeout.toNanos()) {
@@ -187,15 +209,55 @@ public final class FailoverLink implements BridgeClusterLink, NodeConnection.Eve
             }
         }
         List<NodeAddress> nodes = settings.nodes();
-        for (int tried = 0; tried < nodes.size() && connections.size() < CONNECTIONS; tried++) {
+        for (int tried = 0; tried < nodes.size() && needsConnection(); tried++) {
             NodeAddress node = nodes.get(nextNode);
             nextNode = (nextNode + 1) % nodes.size();
-            long now = System.nanoTime();
-            if (retryAfterNanos.getOrDefault(node, now) - now <= 0
-                    && connections.stream().noneMatch(each -> each.node().equals(node))) {
-                connect(node);
-            }
+            connectIfDue(node);
         }
+        if (site() != null && System.nanoTime() - nextReturnNanos >= 0) {
+            nextReturnNanos = System.nanoTime() + RETURN_INTERVAL.toNanos();
+            nodes.stream().limit(CONNECTIONS).forEach(this::connectIfDue);
+        }
+        closeSurplus();
+    }
+
+    /** Returns whether there are too few connections, or none that answers or has just been started. */
+    private boolean needsConnection() {
+        return connections.size() < CONNECTIONS
+                || connections.stream()
+                        .allMatch(
+                                each -> each.silentNanos() > (each.isAuthenticated() ? 2 : 1) * PROBE_AFTER.toNanos());
+    }
+
+    private void connectIfDue(NodeAddress node) {
+        long now = System.nanoTime();
+        if (retryAfterNanos.getOrDefault(node, now) - now <= 0
+                && connections.stream().noneMatch(each -> each.node().equals(node))) {
+            connect(node);
+        }
+    }
+
+    /**
+     * Closes the least preferred connection if more than two answer. The cluster delivers to the newest connection, so that
+     * one stays, and the others first get time to deliver what is in flight.
+     */
+    private void closeSurplus() {
+        List<NodeConnection> working =
+                connections.stream().filter(FailoverLink::isResponsive).toList();
+        if (working.size() > CONNECTIONS && System.nanoTime() - authenticatedNanos > FAILOVER_TIMEOUT.toNanos()) {
+            working.stream()
+                    .filter(each -> each != newest)
+                    .max(Comparator.comparing(each -> settings.nodes().indexOf(each.node())))
+                    .ifPresent(each -> {
+                        log.info("leaving {}, because two other nodes are connected", each.node());
+                        failures.put(each.node(), NodeConnection.CLOSED_BY_BRIDGE);
+                        each.closeGracefully();
+                    });
+        }
+    }
+
+    private static boolean isResponsive(NodeConnection connection) {
+        return connection.isAuthenticated() && connection.silentNanos() < 2 * PROBE_AFTER.toNanos();
     }
 
     private void connect(NodeAddress node) {
@@ -237,6 +299,8 @@ public final class FailoverLink implements BridgeClusterLink, NodeConnection.Eve
     @Override
     public void authenticated(NodeConnection connection) {
         failures.remove(connection.node());
+        newest = connection;
+        authenticatedNanos = System.nanoTime();
         log.info("connected to {} as {}", connection.node(), domain());
         chooseSending();
     }

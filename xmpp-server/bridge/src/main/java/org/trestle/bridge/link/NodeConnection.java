@@ -35,6 +35,9 @@ final class NodeConnection extends SimpleChannelInboundHandler<ByteBuf> {
      */
     private static final XmlLimits LIMITS = new XmlLimits(32 << 20, 200, 256, 1024, 1024, 4096);
 
+    /** The reason that {@link #closeGracefully} reports. */
+    static final String CLOSED_BY_BRIDGE = "the bridge closed the stream";
+
     /** Receives the events of a connection. */
     interface Events {
         void authenticated(NodeConnection connection);
@@ -101,7 +104,7 @@ final class NodeConnection extends SimpleChannelInboundHandler<ByteBuf> {
      */
     void closeGracefully() {
         write("</stream:stream>");
-        close("the bridge is stopping");
+        close(CLOSED_BY_BRIDGE);
     }
 
     void close(String reason) {

@@ -8,9 +8,11 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +26,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 
-/** The two nodes are sockets that the test scripts. */
+/** The nodes are sockets that the test scripts. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class FailoverLinkTest {
     private static final DomainJid BRIDGE = DomainJid.of("cb1.example.com");
@@ -32,6 +34,7 @@ final class FailoverLinkTest {
     private final EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private ServerSocket firstPort;
     private ServerSocket secondPort;
+    private ServerSocket thirdPort;
     private Socket first;
     private Socket second;
     private FailoverLink link;
@@ -40,11 +43,13 @@ final class FailoverLinkTest {
     void connect() throws Exception {
         firstPort = new ServerSocket(0, 5, InetAddress.getByName("127.0.0.1"));
         secondPort = new ServerSocket(0, 5, InetAddress.getByName("127.0.0.1"));
+        thirdPort = new ServerSocket(0, 5, InetAddress.getByName("127.0.0.1"));
         List<NodeAddress> nodes = List.of(
                 new NodeAddress("127.0.0.1", firstPort.getLocalPort()),
-                new NodeAddress("127.0.0.1", secondPort.getLocalPort()));
+                new NodeAddress("127.0.0.1", secondPort.getLocalPort()),
+                new NodeAddress("127.0.0.1", thirdPort.getLocalPort()));
         link = new FailoverLink(
-                new FailoverLink.Settings(BRIDGE, "secret", nodes, List.of(), Runnable::run), group.next());
+                new FailoverLink.Settings(BRIDGE, "secret", "west", nodes, List.of(), Runnable::run), group.next());
         Semaphore sending = new Semaphore(0);
         group.execute(() -> link.start(stanza -> link.send(((Iq) stanza).result()), sending::release));
         first = accept(firstPort);
@@ -56,7 +61,7 @@ final class FailoverLinkTest {
     void stop() throws Exception {
         group.submit(link::close).get();
         group.shutdownGracefully(0, 1, TimeUnit.SECONDS).sync();
-        for (AutoCloseable each : List.of(first, second, firstPort, secondPort)) {
+        for (AutoCloseable each : List.of(first, second, firstPort, secondPort, thirdPort)) {
             each.close();
         }
     }
@@ -92,7 +97,51 @@ final class FailoverLinkTest {
         readUntil(first, "bob@example.com");
         first.close();
         assertTrue(readUntil(second, "bob@example.com").contains("id='sequence-0'"));
+        thirdPort.close();
         first = accept(firstPort);
+    }
+
+    @Test
+    void aThirdNodeTakesOverWhenBothFallSilentUntilTheyReturn() throws Exception {
+        group.execute(() -> link.send(Presence.of(Presence.Type.AVAILABLE, BRIDGE, Jid.of("bob@example.com"))));
+        long start = System.nanoTime();
+        try (Socket third = accept(thirdPort)) {
+            assertTrue(System.nanoTime() - start < TimeUnit.SECONDS.toNanos(9), "the bridge waited for its timeout");
+            keepAlive(third);
+            readUntil(third, "bob@example.com");
+
+            first.close();
+            second.close();
+            first = keepAlive(acceptLatest(firstPort));
+            second = keepAlive(acceptLatest(secondPort));
+            readUntil(third, "</stream:stream>");
+        }
+    }
+
+    /** Skips the connection attempts that the bridge has given up. */
+    private static Socket acceptLatest(ServerSocket port) throws IOException {
+        while (true) {
+            try {
+                return accept(port);
+            } catch (SocketException | AssertionError abandoned) {
+                assertTrue(!port.isClosed());
+            }
+        }
+    }
+
+    private Socket keepAlive(Socket node) {
+        group.scheduleAtFixedRate(
+                () -> {
+                    try {
+                        write(node, " ");
+                    } catch (IOException closed) {
+                        throw new UncheckedIOException(closed); // This ends the repetition.
+                    }
+                },
+                0,
+                200,
+                TimeUnit.MILLISECONDS);
+        return node;
     }
 
     @Test

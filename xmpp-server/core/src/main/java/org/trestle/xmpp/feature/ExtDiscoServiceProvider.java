@@ -27,6 +27,23 @@ public interface ExtDiscoServiceProvider {
     /** Returns the services that are available now, in order of preference. */
     List<Service> services();
 
+    /**
+     * A service and its location.
+     *
+     * @param site the site label; empty if there is none
+     */
+    record Offer(Service service, String site) {}
+
+    /**
+     * Returns the same services as {@link #services}, with those of the requester's site first.
+     *
+     * @param edge the name of the edge through which the requester is connected, or null
+     * @param site the site label that the requester has stated; if empty, that of the edge or of this node applies
+     */
+    default List<Offer> offers(@Nullable String edge, String site) {
+        return services().stream().map(service -> new Offer(service, "")).toList();
+    }
+
     /** Returns new credentials for all services that require them, or null if none can be issued now. */
     @Nullable
     Login login(String name);

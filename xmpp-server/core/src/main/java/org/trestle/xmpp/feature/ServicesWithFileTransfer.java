@@ -14,6 +14,11 @@ record ServicesWithFileTransfer(ExtDiscoServiceProvider relays, FileTransferEndp
     }
 
     @Override
+    public List<Offer> offers(@Nullable String edge, String site) {
+        return relays.offers(edge, site);
+    }
+
+    @Override
     public @Nullable Login login(String name) {
         return relays.login(name);
     }

@@ -45,8 +45,11 @@ public final class DrainingNodes {
     }
 
     public CompletionStage<Void> add(NodeId node, Instant since) {
-        byte[] row = FORMAT.write(out -> out.writeLong(since.getEpochSecond()));
-        return commit(Change.of().put(TABLE, node.value(), row));
+        return commit(mark(Change.of(), node, since));
+    }
+
+    static Change.Builder mark(Change.Builder change, NodeId node, Instant since) {
+        return change.put(TABLE, node.value(), FORMAT.write(out -> out.writeLong(since.getEpochSecond())));
     }
 
     /** Ends the drain of a node. Completes immediately if the node is not draining. */

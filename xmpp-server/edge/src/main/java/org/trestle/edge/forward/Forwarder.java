@@ -66,7 +66,7 @@ public final class Forwarder {
     private Forwarder(ForwarderSettings settings, ClusterEnrollmentAuthorizer gate, EdgeTurnRelayOperations relay)
             throws SSLException {
         this.settings = settings;
-        this.nodes = new NodeTunnels(loop, gate, relay, this::updatePublicPorts);
+        this.nodes = new NodeTunnels(loop, settings.profile().site(), gate, relay, this::updatePublicPorts);
         ListenerConnectionLimiter clients = new ListenerConnectionLimiter(
                 settings.maxConnections(), settings.maxPendingPerAddress(), journal.admissions());
         QueuedDataBudget budget = new QueuedDataBudget(

@@ -14,6 +14,7 @@ import org.trestle.edge.protocol.EdgePolicy;
 final class NodeTunnel {
     private final String id;
     private final String name;
+    private final String site;
     private final String fingerprint;
     private final long seed;
 
@@ -26,7 +27,8 @@ final class NodeTunnel {
     private int silentTicks;
 
     /** @param fingerprint the certificate with which the node has authenticated */
-    NodeTunnel(String id, String name, String fingerprint) {
+    NodeTunnel(String id, String name, String site, String fingerprint) {
+        this.site = site;
         this.id = id;
         this.name = name;
         this.fingerprint = fingerprint;
@@ -39,6 +41,10 @@ final class NodeTunnel {
 
     String name() {
         return name;
+    }
+
+    String site() {
+        return site;
     }
 
     String fingerprint() {
@@ -115,7 +121,7 @@ final class NodeTunnel {
 
     /**
      * Returns this node's score for a client in rendezvous hashing; the node with the highest score gets the client.
-     * The score depends only on the client and the node's name, so all edges choose the same node.
+     * The score depends only on the client and the node's name, so all edges of a site choose the same node.
      */
     long score(long clientHash) {
         return mix(seed ^ mix(clientHash));

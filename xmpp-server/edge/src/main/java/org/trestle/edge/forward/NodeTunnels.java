@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Placement;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.EdgePolicy;
 import org.trestle.edge.protocol.PublicPort;
@@ -41,6 +42,7 @@ final class NodeTunnels {
     private static final int MAX_NODES = 64;
 
     private final EventLoop loop;
+    private final String site;
     private final ClusterEnrollmentAuthorizer gate;
     private final EdgeTurnRelayOperations relay;
     private final Runnable onChange;
@@ -57,9 +59,18 @@ final class NodeTunnels {
 
     private record Waiting(NodeTunnel node, PendingClient client, Future<?> expiry) {}
 
-    /** @param onChange called when {@link #acceptsClients} may have changed */
-    NodeTunnels(EventLoop loop, ClusterEnrollmentAuthorizer gate, EdgeTurnRelayOperations relay, Runnable onChange) {
+    /**
+     * @param site the edge's site label, or an empty string
+     * @param onChange called when {@link #acceptsClients} may have changed
+     */
+    NodeTunnels(
+            EventLoop loop,
+            String site,
+            ClusterEnrollmentAuthorizer gate,
+            EdgeTurnRelayOperations relay,
+            Runnable onChange) {
         this.loop = loop;
+        this.site = site;
         this.gate = gate;
         this.relay = relay;
         this.onChange = onChange;
@@ -97,7 +108,7 @@ final class NodeTunnels {
             return null;
         }
         NodeTunnel node = byInstance.computeIfAbsent(
-                hello.instance(), instance -> new NodeTunnel(hello.id(), hello.name(), fingerprint));
+                hello.instance(), instance -> new NodeTunnel(hello.id(), hello.name(), hello.site(), fingerprint));
         node.attach(link);
         log.info("node {} has connected from {}", node.name(), NetUtil.toAddressString(address));
         return node;
@@ -190,7 +201,8 @@ final class NodeTunnels {
     /**
      * Selects the node to which a client is forwarded, by hashing the client's address, or returns null if no node is
      * available. For HTTP clients the hash omits the source port, because all connections of a BOSH session must reach
-     * the same node. A node whose heartbeat is overdue is the last choice.
+     * the same node. The nodes of the edge's own site are preferred, and a node whose heartbeat is overdue is the last
+     * choice.
      */
     @Nullable
     NodeTunnel choose(InetSocketAddress client, PublicPort port, Set<NodeTunnel> excluded) {
@@ -199,6 +211,7 @@ final class NodeTunnels {
         return servingMembers()
                 .filter(node -> node.isWritable() && !excluded.contains(node))
                 .max(Comparator.comparing((NodeTunnel node) -> node.silentTicks() <= TICKS_PER_TIMEOUT / 2)
+                        .thenComparing(node -> Placement.isSameSite(site, node.site()))
                         .thenComparingLong(node -> node.score(hash)))
                 .orElse(null);
     }

@@ -3,6 +3,7 @@ package org.trestle.edge.protocol;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.time.Duration;
+import org.trestle.cluster.api.Placement;
 import org.trestle.runtime.config.HostName;
 
 /**
@@ -13,6 +14,7 @@ import org.trestle.runtime.config.HostName;
  * @param timeoutMillis the time after which both the edge and the node consider a silent control connection lost
  * @param serverPort the server-to-server port; if it is disabled, the edge also opens no connections to other XMPP
  *     servers
+ * @param site the edge's site label; empty if it has none
  */
 public record AdvertisedEdgeConfig(
         InetAddress publicAddress,
@@ -25,7 +27,8 @@ public record AdvertisedEdgeConfig(
         int firstRelayPort,
         int lastRelayPort,
         int timeoutMillis,
-        int serverPort) {
+        int serverPort,
+        String site) {
     /**
      * The allowed range of the timeout after which a silent control connection between node and edge is considered
      * lost.
@@ -35,6 +38,9 @@ public record AdvertisedEdgeConfig(
     public static final Duration MAX_TIMEOUT = Duration.ofMinutes(5);
 
     public AdvertisedEdgeConfig {
+        if (!site.isEmpty() && !Placement.isSiteLabel(site)) {
+            throw new IllegalArgumentException("the site label is invalid");
+        }
         if (!turnName.isEmpty() && HostName.problem(turnName) != null) {
             throw new IllegalArgumentException("the TURN name is not a host name");
         }

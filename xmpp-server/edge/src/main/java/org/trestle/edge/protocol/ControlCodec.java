@@ -114,6 +114,7 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
             out.writeUTF(hello.id());
             out.writeUTF(hello.instance());
             out.writeUTF(hello.name());
+            out.writeUTF(hello.site());
         } else if (message instanceof Welcome welcome) {
             out.writeByte(WELCOME);
             write(out, welcome.profile());
@@ -171,7 +172,8 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
                         in.readInt(),
                         ControlMessageFieldCodec.text(in),
                         ControlMessageFieldCodec.text(in),
-                        ControlMessageFieldCodec.text(in));
+                        ControlMessageFieldCodec.text(in),
+                        site(in));
             case WELCOME -> new Welcome(profile(in));
             case REFUSED -> new Refused(ControlMessageFieldCodec.text(in));
             case HEARTBEAT -> new Heartbeat(in.readLong(), in.readBoolean());
@@ -214,9 +216,8 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
         out.writeShort(profile.firstRelayPort());
         out.writeShort(profile.lastRelayPort());
         out.writeInt(profile.timeoutMillis());
-        if (profile.serverPort() != 0) {
-            out.writeShort(profile.serverPort());
-        }
+        out.writeShort(profile.serverPort());
+        out.writeUTF(profile.site());
     }
 
     private static AdvertisedEdgeConfig profile(DataInputStream in) throws IOException {
@@ -231,6 +232,12 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
                 in.readUnsignedShort(),
                 in.readUnsignedShort(),
                 in.readInt(),
-                in.available() > 0 ? in.readUnsignedShort() : 0);
+                in.available() > 0 ? in.readUnsignedShort() : 0,
+                site(in));
+    }
+
+    /** Reads the site label at the end of a greeting. Earlier releases send none. */
+    private static String site(DataInputStream in) throws IOException {
+        return in.available() > 0 ? ControlMessageFieldCodec.text(in) : "";
     }
 }

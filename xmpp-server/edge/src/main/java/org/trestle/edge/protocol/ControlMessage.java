@@ -31,8 +31,9 @@ public sealed interface ControlMessage {
      * @param instance an ID that stays the same when the node reconnects and changes when it restarts, so that the edge
      *     can tell the two apart
      * @param name the node's display name
+     * @param site the node's site label; empty if it has none
      */
-    record Hello(int version, String id, String instance, String name) implements ControlMessage {}
+    record Hello(int version, String id, String instance, String name, String site) implements ControlMessage {}
 
     /** From the edge: accepts {@link Hello} or {@link Enroll}. */
     record Welcome(AdvertisedEdgeConfig profile) implements ControlMessage {}

@@ -35,7 +35,8 @@ final class ClientForwardingTargetTest {
             24000,
             29999,
             3000,
-            0);
+            0,
+            "");
 
     private static ByteBuf hello(@Nullable String name, @Nullable String protocol) throws Exception {
         SSLEngine engine = SSLContext.getDefault().createSSLEngine();

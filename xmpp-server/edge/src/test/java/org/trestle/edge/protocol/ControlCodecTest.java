@@ -33,11 +33,22 @@ final class ControlCodecTest {
     private static final Activity ACTIVITY = new Activity("https", "198.51.100.7", 3, 1000);
     private static final List<ControlMessage> MESSAGES = List.of(
             new ControlMessage.Enroll(1, "00ff"),
-            new ControlMessage.Hello(1, "id", "instance", "näme"),
+            new ControlMessage.Hello(1, "id", "instance", "näme", "west"),
             new ControlMessage.Connect(new TunnelTicket(3, 4), new InetSocketAddress("192.0.2.7", 5269)),
             new ControlMessage.Connected(new TunnelTicket(3, 4), "Connection refused"),
             new ControlMessage.Welcome(new AdvertisedEdgeConfig(
-                    CLIENT.getAddress(), 443, 5222, 0, 3478, 0, "turn.example.net", 50_000, 65_535, 3000, 5269)),
+                    CLIENT.getAddress(),
+                    443,
+                    5222,
+                    0,
+                    3478,
+                    0,
+                    "turn.example.net",
+                    50_000,
+                    65_535,
+                    3000,
+                    5269,
+                    "east")),
             new ControlMessage.Refused("no"),
             new ControlMessage.Heartbeat(-5, true),
             new ControlMessage.HeartbeatReply(-5, 1000, true, false),
@@ -156,5 +167,20 @@ final class ControlCodecTest {
             assertThrows(IllegalArgumentException.class, () -> EnrollmentToken.parse(wrong));
             assertThrows(IllegalArgumentException.class, () -> EnrollmentToken.parse(truncated));
         }
+    }
+
+    @Test
+    void theGreetingOfAnEarlierReleaseHasNoSite() {
+        ControlMessage hello = new ControlMessage.Hello(1, "id", "instance", "name", "");
+        ControlMessage welcome = new ControlMessage.Welcome(
+                new AdvertisedEdgeConfig(CLIENT.getAddress(), 443, 5222, 0, 3478, 0, "", 50_000, 65_535, 3000, 0, ""));
+        Map.of(hello, 2, welcome, 4).forEach((message, newBytes) -> {
+            EmbeddedChannel channel = new EmbeddedChannel(new ControlCodec(ControlCodec.MAX_GREETING_BYTES));
+            channel.writeOutbound(message);
+            ByteBuf frame = channel.readOutbound();
+            channel.writeInbound(
+                    frame.setInt(0, frame.getInt(0) - newBytes).writerIndex(frame.writerIndex() - newBytes));
+            assertEquals(message, channel.readInbound());
+        });
     }
 }

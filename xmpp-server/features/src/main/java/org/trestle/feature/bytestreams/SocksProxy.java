@@ -263,7 +263,7 @@ public final class SocksProxy implements SharedPortProtocol, FileTransferEndpoin
     private CompletionStage<List<ProxyMessage.Address>> find(String hash) {
         CompletionStage<List<ProxyMessage.Address>> all =
                 CompletableFuture.completedFuture(withFound(List.of(), cluster.self(), findHere(hash)));
-        for (ClusterStatus.Peer peer : cluster.status().peers()) {
+        for (ClusterStatus.Peer peer : cluster.status().servers()) {
             if (peer.up() && !peer.id().equals(cluster.self())) {
                 all = all.thenCombine(
                         cluster.rpc()

@@ -6,20 +6,17 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.cluster.time.Timers;
 import org.trestle.feature.calls.live.AdmissionGrants;
@@ -48,16 +45,12 @@ import org.trestle.xmpp.feature.IqRequest;
  * bridge. A heartbeat also triggers the cleanup of those calls. Thread-safe.
  */
 final class CallBridgeRequestHandler {
-    /** A bridge that sends no heartbeat for this long loses its calls to another bridge. */
-    static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(3);
-
     /**
      * How long a call's participant list is kept when its bridge no longer reports the call as running, for example
      * after the bridge has restarted. This gives the participants time to rejoin.
      */
     private static final Duration REJOIN_GRACE = Duration.ofSeconds(10);
 
-    private static final Logger log = LoggerFactory.getLogger(CallBridgeRequestHandler.class);
     private static final Pattern WORD = Pattern.compile("[A-Za-z0-9_-]{1,64}");
     private static final Pattern CAPACITY = Pattern.compile("[1-9][0-9]?|" + LiveCall.MAX_MEMBERS);
     private static final Pattern COUNT = Pattern.compile("[0-9]{1,3}");
@@ -69,11 +62,7 @@ final class CallBridgeRequestHandler {
     private final MeetingSpaceStore spaces;
     private final LiveCallStore calls;
     private final GuestPolicyStore policy;
-
-    /**
-     * The heartbeat timeout timer of each call bridge that sends its heartbeats to this node, by the bridge's domain.
-     */
-    private final Map<String, Timers.Timer> expiries = new ConcurrentHashMap<>();
+    private final BridgeHeartbeatMonitor heartbeats;
 
     CallBridgeRequestHandler(FeatureServices services, SecureRandom random) {
         this.cluster = services.cluster();
@@ -82,10 +71,11 @@ final class CallBridgeRequestHandler {
         this.spaces = new MeetingSpaceStore(cluster.tables(), random);
         this.policy = new GuestPolicyStore(cluster.tables());
         this.calls = new LiveCallStore(cluster, timers::now, random);
+        this.heartbeats = new BridgeHeartbeatMonitor(cluster, timers, calls.hosts());
     }
 
     void close() {
-        expiries.values().forEach(Timers.Timer::cancel);
+        heartbeats.close();
     }
 
     void heartbeat(IqRequest request) {
@@ -96,12 +86,13 @@ final class CallBridgeRequestHandler {
                     attribute(element, "instance", WORD),
                     cluster.self().value(),
                     attribute(element, "media", WORD),
-                    Integer.parseInt(attribute(element, "capacity", CAPACITY)));
+                    Integer.parseInt(attribute(element, "capacity", CAPACITY)),
+                    new Placement(Objects.requireNonNullElse(element.attribute("site"), ""), false).site());
             Set<String> running = new HashSet<>();
             for (Element call : children(element, "call", CallProtocol.MAX_CALLS_PER_BRIDGE)) {
                 running.add(attribute(call, "id", WORD));
             }
-            expireUnlessRenewed(host);
+            heartbeats.received(host);
             // If the bridge reports a call that this node does not know, catch up with the replicated log first.
             // Another node may have just started that call, and the answer must not tell the bridge that it has ended.
             CompletionStage<Void> current = hostedBy(domain).stream()
@@ -122,27 +113,9 @@ final class CallBridgeRequestHandler {
         });
     }
 
-    private void expireUnlessRenewed(AvailableCallBridge host) {
-        Timers.Timer previous = expiries.put(
-                host.domain(),
-                timers.after(
-                        HEARTBEAT_TIMEOUT,
-                        () -> calls.hosts().unregister(host).whenComplete((done, failure) -> {
-                            if (failure != null) {
-                                log.warn(
-                                        "cannot record that the call bridge {} sends no heartbeats: {}",
-                                        host.domain(),
-                                        FailureCauses.describe(FailureCauses.cause(failure)));
-                            }
-                        })));
-        if (previous != null) {
-            previous.cancel();
-        }
-    }
-
     /**
-     * Ends calls that are idle or whose space has been deleted, and moves the calls of unavailable bridges to another
-     * bridge.
+     * Ends calls that are idle or whose space has been deleted, and moves the calls of unavailable bridges and of drained
+     * sites to another bridge.
      */
     private CompletionStage<Void> maintain(String domain, Set<String> running) {
         Instant now = timers.now();
@@ -156,7 +129,7 @@ final class CallBridgeRequestHandler {
                 changes.add(calls.end(call));
             } else if (calls.isIdle(call)) {
                 changes.add(calls.endIfIdle(call));
-            } else if (orphaned) {
+            } else if (orphaned || calls.leavesDrainedSite(call)) {
                 changes.add(calls.ensureHosted(call));
             } else if (!running.contains(call.id())
                     && !call.isEmpty()

@@ -30,6 +30,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.time.Timers;
 import org.trestle.runtime.ports.NodePublicHostnameStore;
@@ -88,7 +89,7 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
     private volatile ListenerRegistration serving = () -> {};
     private volatile List<KnownRelay> known = List.of();
     private volatile Set<InetAddress> advertised = Set.of();
-    private volatile List<Service> services = List.of();
+    private volatile List<Offer> offers = List.of();
     private volatile Set<Integer> retired = Set.of();
 
     /** A relay, its node's name, and whether that node is up. */
@@ -203,6 +204,7 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
         if (ownAnnouncement != null) {
             relays.add(ownAnnouncement);
         }
+        Sites sites = cluster.sites();
         List<KnownRelay> fresh = new ArrayList<>();
         for (AdvertisedRelayStatus relay : relays) {
             ClusterStatus.Peer peer = peers.get(relay.node());
@@ -210,6 +212,8 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
             fresh.add(new KnownRelay(relay, peer == null ? relay.node().value() : peer.name(), alive));
         }
         fresh.sort(Comparator.comparing((KnownRelay each) -> !isNearest(each))
+                .thenComparing(each -> each.relay().load() >= FULL_LOAD_PERCENT)
+                .thenComparing(each -> each.relay().node(), sites.nearestTo(sites.siteOf(cluster.self())))
                 .thenComparing(each -> each.relay().load())
                 .thenComparing(each -> each.relay().node()));
         known = List.copyOf(fresh);
@@ -219,11 +223,13 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
         if (running != null && ownAnnouncement != null) {
             running.setRoutesToOthers(NatBypassRoutePlanner.toOthers(ownAnnouncement, relays));
         }
-        List<Service> before = services;
+        List<Service> before = services();
         Set<Integer> retiredBefore = retired;
-        List<Service> now = new ArrayList<>();
-        usable().forEach(relay -> describe(relay, now));
-        services = List.copyOf(now);
+        offers = usable().stream()
+                .flatMap(relay ->
+                        describe(relay).stream().map(service -> new Offer(service, sites.siteOf(relay.node()))))
+                .toList();
+        List<Service> now = services();
         retired = retiredKeys();
         boolean others = !new HashSet<>(before).equals(new HashSet<>(now));
         if (others || !retiredBefore.containsAll(retired)) {
@@ -245,7 +251,8 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
         return epochs;
     }
 
-    private static void describe(AdvertisedRelayStatus relay, List<Service> into) {
+    private static List<Service> describe(AdvertisedRelayStatus relay) {
+        List<Service> into = new ArrayList<>();
         into.add(new Service("turn", "udp", relay.host(), relay.port()));
         into.add(new Service("turn", "tcp", relay.host(), relay.port()));
         if (relay.tlsPort() != 0) {
@@ -255,6 +262,7 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
             into.add(new Service("turns", "tcp", relay.hostForTls(), relay.sharedPort()));
         }
         into.add(new Service("stun", "udp", relay.host(), relay.port()));
+        return into;
     }
 
     /**
@@ -330,7 +338,7 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
                         written.directHost()));
     }
 
-    /** Returns all currently known relays, with this node's relay first. */
+    /** Returns all currently known relays, with this node's relay first, and then those of its site. */
     public List<KnownRelay> all() {
         refresh();
         return known;
@@ -338,7 +346,7 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
 
     /**
      * Returns the client-facing host of each other node that is up and has a relay: the node's public name, or else the
-     * host of its relay.
+     * host of its relay. The nodes of this site are first.
      */
     public List<String> otherNodes() {
         NodePublicHostnameStore names = new NodePublicHostnameStore(cluster);
@@ -375,7 +383,7 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
         return ports;
     }
 
-    /** Returns the least loaded relay of another node for a client, or null if there is none. */
+    /** Returns the least loaded relay of another node for a client, in this site if possible, or null if there is none. */
     public @Nullable TransportAddress alternateFor(FiveTuple client) {
         return alternate(client, Integer.MAX_VALUE);
     }
@@ -426,7 +434,17 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
 
     @Override
     public List<Service> services() {
-        return services;
+        return offers.stream().map(Offer::service).toList();
+    }
+
+    @Override
+    public List<Offer> offers(@Nullable String edge, String site) {
+        if (site.isEmpty() || site.equals(cluster.sites().siteOf(cluster.self()))) {
+            return offers;
+        }
+        return offers.stream()
+                .sorted(Comparator.comparing(offer -> !site.equals(offer.site())))
+                .toList();
     }
 
     @Override

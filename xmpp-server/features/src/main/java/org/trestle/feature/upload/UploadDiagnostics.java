@@ -96,7 +96,7 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
                                 .matches("https://\\[?"
                                         + Pattern.quote(peer.client().host()) + "]?(:\\d+)?"));
         if (namesThisNode
-                && uploads.cluster.status().voters() > 1
+                && uploads.cluster.status().servers().size() > 1
                 && uploads.store.totals().files() > 0) {
             findings.add(new DiagnosticFinding(
                     DiagnosticFinding.Layer.NAMES,

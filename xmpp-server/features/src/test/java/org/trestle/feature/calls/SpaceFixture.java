@@ -15,6 +15,7 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
@@ -38,6 +39,7 @@ public final class SpaceFixture implements Cluster {
     private final SecureRandom random = new SecureRandom();
 
     public volatile Instant now = Instant.parse("2026-11-21T15:30:00Z");
+    public volatile List<ClusterStatus.Peer> peers = List.of();
     public final CallBridges callBridges = new ReplicatedCallBridgeStore(tables, random);
     public final MeetingSpaceStore spaces = new MeetingSpaceStore(tables, random);
     public final GuestPolicyStore policy = new GuestPolicyStore(tables);
@@ -54,10 +56,17 @@ public final class SpaceFixture implements Cluster {
 
     /** Adds a call bridge, connects it and registers it as a host for six participants. */
     public void connectHost(String name) {
+        connectHost(name, "", self());
+    }
+
+    /** @param node the node that has received the bridge's latest heartbeat */
+    public AvailableCallBridge connectHost(String name, String site, NodeId node) {
         String domain = name + ".example.com";
         await(callBridges.add(name));
         await(directory.attach(domain, domain));
-        await(calls.hosts().register(new AvailableCallBridge(domain, "instance", self().value(), "mesh", 6)));
+        AvailableCallBridge host = new AvailableCallBridge(domain, "instance", node.value(), "mesh", 6, site);
+        await(calls.hosts().register(host));
+        return host;
     }
 
     @Override
@@ -92,7 +101,7 @@ public final class SpaceFixture implements Cluster {
 
     @Override
     public ClusterStatus status() {
-        throw new UnsupportedOperationException();
+        return new ClusterStatus(self(), true, NodeRole.LEADER, 1, self(), null, null, 0, peers);
     }
 
     @Override

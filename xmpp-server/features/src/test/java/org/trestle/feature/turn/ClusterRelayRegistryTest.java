@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -25,6 +26,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterSessionDirectory;
@@ -36,6 +38,8 @@ import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalTables;
@@ -122,6 +126,27 @@ final class ClusterRelayRegistryTest {
         relays.refresh();
         assertEquals(2, hosts().size());
         assertEquals(2, notifications.size());
+    }
+
+    @Test
+    void theRelaysOfTheOwnSiteComeFirstUnlessTheyAreFull() {
+        Map.of(SELF, "east", SECOND, "east", THIRD, "west")
+                .forEach((node, site) -> done(rows.commit(Sites.record(Change.of(), node, new Placement(site, false))
+                        .build())));
+        relays.refresh();
+        assertEquals(List.of("10.61.7.2", "10.61.7.3"), hosts());
+        assertEquals(List.of("10.61.7.2", "10.61.7.3"), relays.otherNodes());
+        assertEquals(
+                List.of("west", "east"),
+                relays.offers(null, "west").stream()
+                        .map(offer -> offer.site())
+                        .distinct()
+                        .toList());
+        assertEquals(List.of(), notifications);
+
+        announce(SECOND, true, 95);
+        relays.refresh();
+        assertEquals(List.of("10.61.7.3", "10.61.7.2"), hosts());
     }
 
     @Test

@@ -56,7 +56,7 @@ public final class InMemoryMembers implements Timers {
         /** Whether requests to this member are dropped, so that they neither succeed nor fail. */
         public volatile boolean silent;
 
-        /** The number of requests that other members have sent to this one. */
+        /** The number of requests for files that other members have sent to this one. */
         public final AtomicLong requests = new AtomicLong();
 
         public volatile int level = Cluster.LEVEL_VERIFIED_DATA;
@@ -145,6 +145,9 @@ public final class InMemoryMembers implements Timers {
         }
 
         private CompletionStage<byte[]> handle(String subject, byte[] request) {
+            if (subject.equals("upload-expiry-time")) {
+                return Objects.requireNonNull(handlers.get(subject)).apply(request);
+            }
             requests.incrementAndGet();
             return silent
                     ? new CompletableFuture<>()

@@ -45,6 +45,12 @@ public final class ClusterDnsTopologyProvider {
     /** Returns the cluster's current domains, nodes and ports, or null while no domain is configured. */
     @Nullable
     ClusterTopology now() {
+        return seenFrom("");
+    }
+
+    /** Like {@link #now}, but marks the nodes outside {@code site} as remote, unless the label is empty. */
+    @Nullable
+    ClusterTopology seenFrom(String site) {
         String primary = settings.domain();
         if (primary == null) {
             return null;
@@ -52,8 +58,13 @@ public final class ClusterDnsTopologyProvider {
         Set<String> domains = new LinkedHashSet<>(List.of(ascii(primary)));
         settings.domainNames().forEach(domain -> domains.add(ascii(domain)));
         List<Node> nodes = new ArrayList<>();
-        for (Peer peer : cluster.status().peers()) {
-            nodes.add(new Node(peer.name(), peer.client().host(), peer.client().port(), relay(peer)));
+        for (Peer peer : cluster.status().servers()) {
+            nodes.add(new Node(
+                    peer.name(),
+                    peer.client().host(),
+                    peer.client().port(),
+                    relay(peer),
+                    !site.isEmpty() && !site.equals(peer.placement().site())));
         }
         List<String> federated = listen.server() == 0
                 ? List.of()

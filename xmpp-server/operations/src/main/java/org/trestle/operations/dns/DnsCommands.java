@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -12,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.trestle.admin.dns.DnsReply;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.dns.ResolverAddress;
@@ -157,10 +159,11 @@ public final class DnsCommands implements Subsystem {
                         (commands, request) -> commands.show()),
                 CommandDefinition.readOnly(
                         "dns expected",
-                        "[--public]",
-                        "prints the DNS records that the domain's zone needs; with --public, those of the public zone behind a NAT",
+                        "[--public] [--site SITE]",
+                        "prints the DNS records that the domain's zone needs; with --public, those of the public zone behind a NAT; "
+                                + "with --site, those that send clients to that site first",
                         EXPECTED,
-                        (commands, request) -> commands.expected(request.has("--public"))),
+                        (commands, request) -> commands.expected(request.has("--public"), request.option("--site"))),
                 CommandDefinition.readOnly(
                         "dns check",
                         "",
@@ -233,8 +236,8 @@ public final class DnsCommands implements Subsystem {
                         .toList());
     }
 
-    private ClusterTopology topology() throws ConsoleException {
-        ClusterTopology topology = dependencies.topologySource().now();
+    private ClusterTopology topology(String site) throws ConsoleException {
+        ClusterTopology topology = dependencies.topologySource().seenFrom(site);
         if (topology == null) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT, "there is no domain yet; type \"xmpp domain <domain-name>\"");
@@ -242,8 +245,13 @@ public final class DnsCommands implements Subsystem {
         return topology;
     }
 
-    private Expected expected(boolean publicZone) throws ConsoleException {
-        ClusterTopology topology = topology();
+    private Expected expected(boolean publicZone, @Nullable String site) throws ConsoleException {
+        ClusterTopology topology = topology(Objects.requireNonNullElse(site, ""));
+        if (site != null && (site.isEmpty() || topology.nodes().stream().allMatch(ExpectedRecords.Node::isRemote))) {
+            throw new ConsoleException(
+                    ErrorCategory.MISSING,
+                    "no node that serves clients has the site label \"" + site + "\"; \"site status\" lists the sites");
+        }
         String domain = topology.domains().get(0);
         String browsers = topology.webPort() == 0
                 ? "browsers cannot discover this server, because HTTPS is disabled (trestle.listen.web)"

@@ -24,6 +24,7 @@ final class ExpectedRecords {
      */
     static final int TTL_SECONDS = 300;
 
+    private static final int REMOTE_PRIORITY = 10;
     private static final List<String> SERVER_SERVICES = List.of("_xmpp-server._tcp.", "_xmpps-server._tcp.");
 
     private final Map<String, List<ZoneRecord>> byOwner = new LinkedHashMap<>();
@@ -58,12 +59,23 @@ final class ExpectedRecords {
      *
      * @param host the name or address at which clients reach the node
      * @param relay the node's TURN relay, or null while it runs none
+     * @param isRemote whether it is outside the site whose clients read the records
      */
     record Node(
             String name,
             String host,
             int clientPort,
-            @Nullable Relay relay) {}
+            @Nullable Relay relay,
+            boolean isRemote) {
+        Node(String name, String host, int clientPort, @Nullable Relay relay) {
+            this(name, host, clientPort, relay, false);
+        }
+
+        /** Returns the SRV priority of the node's main ports. Clients try lower values first. */
+        int priority() {
+            return isRemote ? REMOTE_PRIORITY : 0;
+        }
+    }
 
     /**
      * The TURN relay of a node.
@@ -118,10 +130,10 @@ final class ExpectedRecords {
             Relay relay = node.relay();
             if (relay != null) {
                 String target = created.target(node, relay.host(), "turn-", primary);
-                created.service("_turn._udp." + primary, 0, relay.port(), target);
-                created.service("_turn._tcp." + primary, 0, relay.port(), target);
+                created.service("_turn._udp." + primary, node.priority(), relay.port(), target);
+                created.service("_turn._tcp." + primary, node.priority(), relay.port(), target);
                 if (relay.tlsPort() != 0) {
-                    created.service("_turns._tcp." + primary, 0, relay.tlsPort(), target);
+                    created.service("_turns._tcp." + primary, node.priority(), relay.tlsPort(), target);
                 }
             }
         }
@@ -147,7 +159,9 @@ final class ExpectedRecords {
                 named.add(new ZoneRecord(node.host() + ".", relay.host().contains(":") ? "AAAA" : "A", relay.host()));
             }
             translated.add(
-                    relay == null || isNamed ? node : new Node(node.name(), relay.host(), node.clientPort(), relay));
+                    relay == null || isNamed
+                            ? node
+                            : new Node(node.name(), relay.host(), node.clientPort(), relay, node.isRemote()));
         }
         ClusterTopology outside = new ClusterTopology(
                 topology.domains(),
@@ -170,7 +184,7 @@ final class ExpectedRecords {
             for (Node node : topology.nodes()) {
                 service(
                         "_xmpps-client._tcp." + domain,
-                        5,
+                        node.priority() + 5,
                         topology.sharedPort(),
                         target(node, node.host(), "", primary));
             }
@@ -178,7 +192,7 @@ final class ExpectedRecords {
     }
 
     private void service(String owner, int port, Node node, String primary) {
-        service(owner, 0, port, target(node, node.host(), "", primary));
+        service(owner, node.priority(), port, target(node, node.host(), "", primary));
     }
 
     private void service(String owner, int priority, int port, String target) {

@@ -51,6 +51,24 @@ final class DnsLinterTest {
     }
 
     @Test
+    void theRecordsForASiteSendItsClientsToItsNodesFirst() {
+        List<ExpectedRecords.Node> nodes = List.of(
+                new ExpectedRecords.Node("a", "a.example.com", 5222, null, false),
+                new ExpectedRecords.Node("b", "b.example.com", 5222, null, true));
+        assertEquals(
+                List.of(
+                        "0 1 5222 a.example.com.",
+                        "10 1 5222 b.example.com.",
+                        "5 1 443 a.example.com.",
+                        "15 1 443 b.example.com."),
+                ExpectedRecords.lines(new ExpectedRecords.ClusterTopology(List.of("example.com"), nodes, 5223, 443, 0))
+                        .stream()
+                        .filter(line -> line.owner().startsWith("_xmpps-client."))
+                        .map(ExpectedRecords.ZoneRecord::data)
+                        .toList());
+    }
+
+    @Test
     void correctZoneHasNoFindings() {
         assertEquals(List.of(), findings(new FakeZones().server("10.0.0.53", FakeZones.correctZone())));
     }

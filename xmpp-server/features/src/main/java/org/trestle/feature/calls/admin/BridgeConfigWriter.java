@@ -3,6 +3,7 @@ package org.trestle.feature.calls.admin;
 import com.typesafe.config.ConfigUtil;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -43,16 +44,23 @@ public final class BridgeConfigWriter {
     /**
      * Returns the text of the bridge's configuration file.
      *
+     * @param site the bridge's site label, or an empty string. The nodes of that site are listed first
      * @param onThisHost whether the bridge runs on this host and can reach this node over loopback, where it needs no
      *     certificate
      */
-    String text(CallBridge bridge, String domain, boolean onThisHost, ConsoleRequest request) throws ConsoleException {
+    String text(CallBridge bridge, String domain, String site, boolean onThisHost, ConsoleRequest request)
+            throws ConsoleException {
         ClusterStatus status = cluster.status();
         ClusterQuery.Replies replies = Await.done(query.query(SUBJECT), QUERY_TIMEOUT);
         boolean listensOnAll = List.of("0.0.0.0", "::").contains(listen.host());
         List<String> nodes = new ArrayList<>();
         List<String> fingerprints = new ArrayList<>();
-        for (ClusterStatus.Peer peer : status.peers()) {
+        List<ClusterStatus.Peer> preferred = status.servers().stream()
+                .sorted(Comparator.comparing(
+                                ClusterStatus.Peer::id, cluster.sites().nearestTo(site))
+                        .thenComparing(peer -> !peer.id().equals(status.self())))
+                .toList();
+        for (ClusterStatus.Peer peer : preferred) {
             List<List<String>> rows = replies.rows().getOrDefault(ClusterQuery.name(peer, status.peers()), List.of());
             boolean self = peer.id().equals(status.self());
             String host = self && onThisHost && listensOnAll
@@ -61,7 +69,7 @@ public final class BridgeConfigWriter {
             int port = rows.isEmpty()
                     ? listen.port()
                     : Integer.parseInt(rows.get(0).get(0));
-            nodes.add(self ? 0 : nodes.size(), new NodeAddress(host, port).toString());
+            nodes.add(new NodeAddress(host, port).toString());
             if (rows.isEmpty()) {
                 request.progress(peer.name() + " did not answer, so the bridge will accept its certificate only if the "
                         + "host's trust store does; repeat this command when that node is up");
@@ -70,6 +78,7 @@ public final class BridgeConfigWriter {
             }
         }
         return "# Written by \"trestle bridge init\". Run it again after you add a node or replace a certificate.\n"
+                + (site.isEmpty() ? "" : "trestle.site = " + ConfigUtil.quoteString(site) + "\n")
                 + "trestle.bridge {\n"
                 + "  domain = " + ConfigUtil.quoteString(bridge.name() + "." + domain) + "\n"
                 + "  secret = " + ConfigUtil.quoteString(bridge.secret().reveal()) + "\n"

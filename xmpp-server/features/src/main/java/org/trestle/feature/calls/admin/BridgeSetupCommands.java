@@ -13,6 +13,7 @@ import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.feature.calls.live.AvailableCallBridge;
@@ -59,6 +60,13 @@ public final class BridgeSetupCommands implements Subsystem {
                             "bridge",
                             OutputSchema.TEXT,
                             view -> view.host().domain())
+                    .optional(
+                            "Site",
+                            "site",
+                            OutputSchema.TEXT,
+                            view -> view.host().site().isEmpty()
+                                    ? null
+                                    : view.host().site())
                     .with(
                             "Media",
                             "media",
@@ -105,8 +113,8 @@ public final class BridgeSetupCommands implements Subsystem {
         return List.of(
                 CommandDefinition.change(
                         "bridge init",
-                        "[<name>] [--output PATH] [--force]",
-                        "adds a call bridge for spaces and writes its configuration, for this host unless --output is given",
+                        "[<name>] [--output PATH] [--site SITE] [--force]",
+                        "adds a call bridge for spaces and writes its configuration, for this host unless --output is given; --site: its site, by default this node's for this host",
                         BridgeSetupCommands::init),
                 CommandDefinition.readOnly(
                         "bridge status",
@@ -153,6 +161,18 @@ public final class BridgeSetupCommands implements Subsystem {
                     "a bridge on another host needs a name of its own, as in \"bridge init bridge2 --output bridge.conf\"");
         }
         String name = given != null ? given : defaultName(services.cluster().self());
+        String site = request.option("--site");
+        if (site == null) {
+            site = output == null
+                    ? services.cluster().sites().siteOf(services.cluster().self())
+                    : "";
+        } else if (!Placement.isSiteLabel(site)) {
+            throw new ConsoleException("a site label consists of " + Placement.SITE_SYNTAX + "; nothing was changed");
+        }
+        if (site.isEmpty()
+                && !services.cluster().sites().siteOf(services.cluster().self()).isEmpty()) {
+            request.progress("the bridge gets no site label; repeat this command with --site to give it one");
+        }
         AtomicFileOutputStream file = output == null ? null : request.terminal().create(output, request.has("--force"));
         CallBridge bridge = parts.callBridges().find(name);
         if (bridge == null) {
@@ -160,7 +180,8 @@ public final class BridgeSetupCommands implements Subsystem {
             bridge = Await.appliedEverywhere(
                     services.cluster(), parts.callBridges().add(name));
         }
-        byte[] text = parts.writer().text(bridge, domain, file == null, request).getBytes(StandardCharsets.UTF_8);
+        byte[] text =
+                parts.writer().text(bridge, domain, site, file == null, request).getBytes(StandardCharsets.UTF_8);
         String written = "the configuration of the call bridge " + bridge.name() + "." + domain + " is in ";
         if (file != null) {
             file.write(text, 0, text.length);

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
+import org.trestle.admin.capability.SiteService;
 import org.trestle.admin.web.pages.BrowserFailoverHosts;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeAddress;
@@ -25,6 +26,7 @@ import org.trestle.feature.calls.live.RevokedGuestCleaner;
 import org.trestle.feature.calls.quality.CallQualityFeature;
 import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.runtime.config.NodeConfig;
+import org.trestle.xmpp.policy.DrainingSites;
 
 /** Registers spaces, the calls in them and the join page with the node. */
 public final class CallsCapability {
@@ -81,6 +83,15 @@ public final class CallsCapability {
         hooks.add(new BridgeSetupCommands(new BridgeSetupCommands.Parts(
                 stores, node.callBridges(), node.config().data(), bridgeConfigWriter(node, uses.certificate()))));
         hooks.addRoute(joinRoute(node, uses.bridges(), uses.otherNodes()));
+        DrainingSites draining = new DrainingSites(cluster);
+        hooks.addSiteServices(() -> stores.calls().hosts().available().stream()
+                .map(host -> new SiteService(
+                        SiteService.Kind.CALL_BRIDGE,
+                        host.domain(),
+                        host.site(),
+                        true,
+                        draining.isInEffect(host.site())))
+                .toList());
         hooks.addAlarms(new MeetingSpaceAlarms(cluster, timers::now, node.random(), node.metrics()));
         hooks.closeWithNode(
                 "cleanup of revoked guests",

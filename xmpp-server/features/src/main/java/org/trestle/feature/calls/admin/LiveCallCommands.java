@@ -5,6 +5,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
@@ -24,7 +25,12 @@ import org.trestle.text.TerminalEscaper;
 /** The {@code call} commands, which show and control the live calls in spaces. */
 public final class LiveCallCommands implements Subsystem {
     private record CallView(
-            LiveCall call, String name, @Nullable String callId, boolean connected, int seconds) {}
+            LiveCall call,
+            String name,
+            @Nullable String callId,
+            boolean connected,
+            int seconds,
+            @Nullable String standby) {}
 
     private static final OutputFields<LiveCall.Member> MEMBER = OutputFields.<LiveCall.Member>of()
             .with("name", OutputSchema.TEXT, LiveCall.Member::name)
@@ -42,6 +48,12 @@ public final class LiveCallCommands implements Subsystem {
                     OutputSchema.TEXT,
                     view -> view.call().bridge())
             .with("Bridge connected", "bridgeConnected", OutputSchema.FLAG, CallView::connected)
+            .optional(
+                    "Site",
+                    "site",
+                    OutputSchema.TEXT,
+                    view -> view.call().site().isEmpty() ? null : view.call().site())
+            .optional("Standby bridge", "standbyBridge", OutputSchema.TEXT, CallView::standby)
             .with("started", OutputSchema.TEXT, view -> view.call().started().truncatedTo(ChronoUnit.SECONDS))
             .with(
                     "Duration",
@@ -153,11 +165,13 @@ public final class LiveCallCommands implements Subsystem {
         MeetingSpace space = services.spaces().find(call.space());
         long seconds =
                 Duration.between(call.started(), services.clock().instant()).toSeconds();
+        AvailableCallBridge standby = services.calls().standbyOf(call);
         return new CallView(
                 call,
                 space == null ? call.space() : space.displayName(),
                 space == null ? null : space.get(MeetingSpaceField.CALL_ID),
                 services.calls().hosts().available(call.bridge()) != null,
-                (int) Math.max(0, seconds));
+                (int) Math.max(0, seconds),
+                standby == null ? null : standby.domain());
     }
 }

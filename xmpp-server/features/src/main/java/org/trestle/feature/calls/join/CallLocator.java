@@ -52,7 +52,7 @@ public final class CallLocator {
         byte[] payload = StringRowJsonCodec.encode(List.of(question.row()));
         List<CompletionStage<List<CallLookupResponse>>> nodes = new ArrayList<>();
         ClusterStatus now = status.get();
-        for (Peer node : now.peers()) {
+        for (Peer node : now.servers()) {
             if (!node.up()) {
                 // Skip a node that is down; its call bridges reconnect to another node and are asked there.
                 continue;

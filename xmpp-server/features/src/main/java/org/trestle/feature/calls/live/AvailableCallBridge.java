@@ -10,9 +10,16 @@ import org.trestle.cluster.api.VersionedEncoding;
  * @param node the ID of the node that receives the bridge's heartbeats
  * @param media the media mode, such as {@code mesh}
  * @param capacity the maximum number of participants in one call
+ * @param site the bridge's site label; empty if it has none
  */
-public record AvailableCallBridge(String domain, String instance, String node, String media, int capacity) {
+public record AvailableCallBridge(
+        String domain, String instance, String node, String media, int capacity, String site) {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
+
+    /** Creates a bridge that has no site label. */
+    public AvailableCallBridge(String domain, String instance, String node, String media, int capacity) {
+        this(domain, instance, node, media, capacity, "");
+    }
 
     /** Returns the name of the call bridge, which is the first label of its domain. */
     public String name() {
@@ -26,12 +33,19 @@ public record AvailableCallBridge(String domain, String instance, String node, S
             out.writeUTF(node);
             out.writeUTF(media);
             out.writeInt(capacity);
+            out.writeUTF(site);
         });
     }
 
     static AvailableCallBridge decode(byte[] row) {
         return FORMAT.read(
                 row,
-                in -> new AvailableCallBridge(in.readUTF(), in.readUTF(), in.readUTF(), in.readUTF(), in.readInt()));
+                in -> new AvailableCallBridge(
+                        in.readUTF(),
+                        in.readUTF(),
+                        in.readUTF(),
+                        in.readUTF(),
+                        in.readInt(),
+                        in.available() > 0 ? in.readUTF() : ""));
     }
 }

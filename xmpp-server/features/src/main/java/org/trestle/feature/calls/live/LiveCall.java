@@ -25,6 +25,7 @@ import org.trestle.feature.calls.space.MeetingSpace;
  *     {@code members} cannot serve this purpose, because it is incomplete while the participants rejoin after a
  *     failure.
  * @param seating the admissions, which follow the other fields in the encoding so that earlier releases ignore them
+ * @param site the site label of the bridge, which is still needed when that bridge is lost; empty if it has none
  */
 public record LiveCall(
         String id,
@@ -37,7 +38,8 @@ public record LiveCall(
         List<Member> members,
         List<String> removed,
         List<String> presentAtLock,
-        Seating seating) {
+        Seating seating,
+        String site) {
     /** The highest capacity that a bridge may announce. The owner can enter a full call as one more participant. */
     public static final int MAX_MEMBERS = 100;
 
@@ -72,7 +74,8 @@ public record LiveCall(
             return this;
         }
         List<String> present = value ? withAccountsOf(members) : List.of();
-        return new LiveCall(id, space, bridge, started, lastUsed, value, peak, members, removed, present, seating);
+        return new LiveCall(
+                id, space, bridge, started, lastUsed, value, peak, members, removed, present, seating, site);
     }
 
     /**
@@ -108,12 +111,14 @@ public record LiveCall(
                 value,
                 removed,
                 present,
-                seating);
+                seating,
+                site);
     }
 
     public LiveCall withSeating(Seating value, Instant now) {
         Instant used = value.waiting() == seating.waiting() ? lastUsed : now;
-        return new LiveCall(id, space, bridge, started, used, locked, peak, members, removed, presentAtLock, value);
+        return new LiveCall(
+                id, space, bridge, started, used, locked, peak, members, removed, presentAtLock, value, site);
     }
 
     /** Returns whether nobody is in the call or in its waiting room. */
@@ -137,11 +142,24 @@ public record LiveCall(
         }
         List<String> more = new ArrayList<>(removed.subList(removed.size() < MAX_REMOVED ? 0 : 1, removed.size()));
         more.add(account);
-        return new LiveCall(id, space, bridge, started, lastUsed, locked, peak, members, more, presentAtLock, seating);
+        return new LiveCall(
+                id, space, bridge, started, lastUsed, locked, peak, members, more, presentAtLock, seating, site);
     }
 
-    LiveCall hostedBy(String domain, Instant now) {
-        return new LiveCall(id, space, domain, started, now, locked, peak, members, removed, presentAtLock, seating);
+    LiveCall hostedBy(AvailableCallBridge host, Instant now) {
+        return new LiveCall(
+                id,
+                space,
+                host.domain(),
+                started,
+                now,
+                locked,
+                peak,
+                members,
+                removed,
+                presentAtLock,
+                seating,
+                host.site());
     }
 
     byte[] encode() {
@@ -166,6 +184,7 @@ public record LiveCall(
                 }
             }
             seating.write(out);
+            out.writeUTF(site);
         });
     }
 
@@ -183,7 +202,8 @@ public record LiveCall(
                         list(in, each -> new Member(each.readUTF(), each.readUTF(), each.readBoolean())),
                         list(in, each -> each.readUTF()),
                         list(in, each -> each.readUTF()),
-                        in.available() == 0 ? Seating.UNKNOWN : Seating.read(in)));
+                        in.available() == 0 ? Seating.UNKNOWN : Seating.read(in),
+                        in.available() == 0 ? "" : in.readUTF()));
     }
 
     static <T> List<T> list(DataInputStream in, VersionedEncoding.Reader<T> element) throws IOException {

@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.error.ErrorCategory;
@@ -25,6 +26,7 @@ import org.trestle.cluster.task.OptimisticUpdate.Plan;
 import org.trestle.feature.calls.space.MeetingSpaceException;
 import org.trestle.feature.calls.space.RandomIds;
 import org.trestle.protocol.call.CallProtocol;
+import org.trestle.xmpp.policy.DrainingSites;
 
 /**
  * Stores the running calls, keyed by the ID of their space. Every write is a compare-and-set on the call's row, so a
@@ -43,13 +45,17 @@ public final class LiveCallStore {
      */
     private static final Duration TOUCH_INTERVAL = Duration.ofSeconds(5);
 
+    private final Cluster cluster;
     private final Tables tables;
+    private final DrainingSites draining;
     private final AvailableCallBridgeStore hosts;
     private final InstantSource clock;
     private final SecureRandom random;
 
     public LiveCallStore(Cluster cluster, InstantSource clock, SecureRandom random) {
+        this.cluster = cluster;
         this.tables = cluster.tables();
+        this.draining = new DrainingSites(cluster);
         this.hosts = new AvailableCallBridgeStore(cluster);
         this.clock = clock;
         this.random = random;
@@ -89,28 +95,31 @@ public final class LiveCallStore {
      */
     public CompletionStage<LiveCall> start(String space) {
         return write(space, call -> {
+                    if (call != null) {
+                        return hosted(call);
+                    }
                     Instant now = clock.instant();
-                    return call == null
-                            ? new LiveCall(
-                                    RandomIds.uuid(random),
-                                    space,
-                                    leastBusyHost(),
-                                    now,
-                                    now,
-                                    false,
-                                    0,
-                                    List.of(),
-                                    List.of(),
-                                    List.of(),
-                                    Seating.EMPTY)
-                            : hosted(call);
+                    AvailableCallBridge host = required(bestHost(null));
+                    return new LiveCall(
+                            RandomIds.uuid(random),
+                            space,
+                            host.domain(),
+                            now,
+                            now,
+                            false,
+                            0,
+                            List.of(),
+                            List.of(),
+                            List.of(),
+                            Seating.EMPTY,
+                            host.site());
                 })
                 .thenApply(Objects::requireNonNull);
     }
 
     /**
-     * Moves the call to another bridge if its bridge is unavailable. Unlike {@link #start}, it never starts a new call,
-     * and fails with {@link ErrorCategory#MISSING} if this call has ended.
+     * Moves the call to another bridge if its bridge is unavailable or in a drained site. Unlike {@link #start}, it never
+     * starts a new call, and fails with {@link ErrorCategory#MISSING} if this call has ended.
      */
     public CompletionStage<LiveCall> ensureHosted(LiveCall call) {
         return update(call, this::hosted);
@@ -118,28 +127,58 @@ public final class LiveCallStore {
 
     private LiveCall hosted(LiveCall call) {
         Instant now = clock.instant();
-        if (hosts.available(call.bridge()) == null) {
-            return call.hostedBy(leastBusyHost(), now);
+        AvailableCallBridge host = hosts.available(call.bridge());
+        if (host == null || leavesDrainedSite(call)) {
+            return call.hostedBy(required(standbyOf(call)), now);
         }
-        return call.isEmpty() && call.lastUsed().plus(TOUCH_INTERVAL).isBefore(now)
-                ? call.hostedBy(call.bridge(), now)
-                : call;
+        return call.isEmpty() && call.lastUsed().plus(TOUCH_INTERVAL).isBefore(now) ? call.hostedBy(host, now) : call;
     }
 
-    private String leastBusyHost() {
+    /** Returns whether the call must move, because its site is draining and a bridge elsewhere can host it. */
+    public boolean leavesDrainedSite(LiveCall call) {
+        AvailableCallBridge host = hosts.available(call.bridge());
+        if (host == null || !draining.isInEffect(host.site())) {
+            return false;
+        }
+        AvailableCallBridge standby = standbyOf(call);
+        return standby != null
+                && !draining.isInEffect(standby.site())
+                && standby.capacity() >= call.members().size();
+    }
+
+    /**
+     * Returns the bridge that would take the call over now, or null if there is none. It is in another site if possible,
+     * because a bridge in the same site may have failed too, without the cluster knowing it yet.
+     */
+    public @Nullable AvailableCallBridge standbyOf(LiveCall call) {
+        return bestHost(call);
+    }
+
+    /** @param moving the call that needs another bridge, or null for a new call */
+    private @Nullable AvailableCallBridge bestHost(@Nullable LiveCall moving) {
         Map<String, Long> load =
                 list().stream().collect(Collectors.groupingBy(LiveCall::bridge, Collectors.counting()));
-        List<AvailableCallBridge> available = hosts.available();
-        return available.stream()
-                .map(AvailableCallBridge::domain)
-                .filter(domain -> load.getOrDefault(domain, 0L) < CallProtocol.MAX_CALLS_PER_BRIDGE)
-                .min(Comparator.comparing(domain -> load.getOrDefault(domain, 0L)))
-                .orElseThrow(() -> new MeetingSpaceException(
-                        ErrorCategory.BUSY,
-                        available.isEmpty()
-                                ? "no call bridge that hosts spaces is connected (\"bridge status\")"
-                                : "every call bridge has reached its limit of " + CallProtocol.MAX_CALLS_PER_BRIDGE
-                                        + " calls"));
+        String ownSite = cluster.sites().siteOf(cluster.self());
+        return hosts.available().stream()
+                .filter(host -> load.getOrDefault(host.domain(), 0L) < CallProtocol.MAX_CALLS_PER_BRIDGE)
+                .filter(host -> moving == null || !host.domain().equals(moving.bridge()))
+                .min(Comparator.comparing((AvailableCallBridge host) -> draining.isInEffect(host.site()))
+                        .thenComparing(host -> moving != null && Placement.isSameSite(moving.site(), host.site()))
+                        .thenComparing(host -> load.getOrDefault(host.domain(), 0L))
+                        .thenComparing(host -> !Placement.isSameSite(ownSite, host.site())))
+                .orElse(null);
+    }
+
+    private AvailableCallBridge required(@Nullable AvailableCallBridge host) {
+        if (host == null) {
+            throw new MeetingSpaceException(
+                    ErrorCategory.BUSY,
+                    hosts.available().isEmpty()
+                            ? "no call bridge that hosts spaces is connected (\"bridge status\")"
+                            : "every call bridge has reached its limit of " + CallProtocol.MAX_CALLS_PER_BRIDGE
+                                    + " calls");
+        }
+        return host;
     }
 
     public CompletionStage<LiveCall> lock(LiveCall call, boolean locked) {

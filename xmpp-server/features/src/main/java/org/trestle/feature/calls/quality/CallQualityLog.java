@@ -86,7 +86,7 @@ public final class CallQualityLog {
     /** Asks every node for its records, and merges those of a participant who has moved between nodes. */
     public static CompletionStage<Collected> collect(Cluster cluster) {
         CompletionStage<Collected> all = CompletableFuture.completedFuture(new Collected(List.of(), List.of()));
-        for (ClusterStatus.Peer node : cluster.status().peers()) {
+        for (ClusterStatus.Peer node : cluster.status().servers()) {
             CompletionStage<Collected> one = cluster.rpc()
                     .call(node.id(), SUBJECT, new byte[0])
                     .thenApply(reply -> new Collected(decode(reply), List.of()))

@@ -37,7 +37,10 @@ public final class EdgeAlarms implements AlarmTracker.Source {
                         name,
                         "error",
                         "the edge " + name + " is draining and refuses new clients",
-                        "run \"edge undrain " + name + "\" when its maintenance is over"));
+                        "run \"edge undrain " + name + "\" when its maintenance is over"
+                                + (link.site().isEmpty()
+                                        ? ""
+                                        : ", or \"site undrain " + link.site() + "\" if its whole site was drained")));
             } else if (!link.up() && failure != null && link.age().compareTo(GRACE_PERIOD) >= 0) {
                 alarms.add(new Alarm(
                         EDGE_UNREACHABLE,

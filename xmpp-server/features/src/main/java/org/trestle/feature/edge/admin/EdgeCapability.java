@@ -5,6 +5,7 @@ import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.SiteService;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.admin.dns.DnsResolver;
 
@@ -31,5 +32,14 @@ public final class EdgeCapability {
             NodeContext node, EdgeService edges, TlsIdentityArgumentLoader identities, DnsResolver resolver) {
         node.hooks().add(edges.subsystem(identities, resolver));
         node.hooks().addAlarms(new EdgeAlarms(node.config().node().name(), edges.links()::states));
+        node.hooks()
+                .addSiteServices(() -> edges.links().states().stream()
+                        .map(link -> new SiteService(
+                                SiteService.Kind.EDGE,
+                                link.edge().name(),
+                                link.site(),
+                                link.up(),
+                                link.edge().draining()))
+                        .toList());
     }
 }

@@ -52,6 +52,7 @@ public final class EdgeService implements AutoCloseable {
     /** The dependencies of the service. */
     public record Dependencies(
             String nodeName,
+            String site,
             Cluster cluster,
             ClusterWideSettingsStore settings,
             LocalNodeSettingsManager localSettings,
@@ -70,7 +71,7 @@ public final class EdgeService implements AutoCloseable {
         random = node.random();
         store = new EdgeStore(cluster.tables());
         links = new EdgeLinks(new EdgeLinks.Parts(
-                cluster, node.nodeName(), store, node.loops(), turnTables::credentials, timers::now));
+                cluster, node.nodeName(), node.site(), store, node.loops(), turnTables::credentials, timers::now));
         control = new EdgeAdminClient(cluster, links, this::probeCredentials);
         certificates = new PublicHostCertificateSelector(store, node.keys().keys(), timers::now);
         node.keys().onReload(certificates::reload);
@@ -139,7 +140,7 @@ public final class EdgeService implements AutoCloseable {
     private List<String> innerNames() {
         String domain = settings.domain();
         List<String> names = new ArrayList<>();
-        for (ClusterStatus.Peer peer : cluster.status().peers()) {
+        for (ClusterStatus.Peer peer : cluster.status().servers()) {
             if (HostName.problem(peer.client().host()) == null) {
                 names.add(peer.client().host());
             } else if (domain != null) {

@@ -98,6 +98,10 @@ record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
     private static final OutputFields<EdgeStatusSnapshot> EDGE = OutputFields.<EdgeStatusSnapshot>of()
             .with("name", OutputSchema.TEXT, edge -> edge.edge().name())
             .with("address", OutputSchema.TEXT, edge -> edge.edge().endpoint())
+            .optional(
+                    "site",
+                    OutputSchema.TEXT,
+                    edge -> edge.link().site().isEmpty() ? null : edge.link().site())
             .with("state", OutputSchema.TEXT, edge -> edge.state().label())
             .with("draining", OutputSchema.FLAG, edge -> edge.edge().draining())
             .with("clients", OutputSchema.NUMBER, EdgeStatusSnapshot::clients)
@@ -167,6 +171,9 @@ record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
 
     private static void describe(EdgeStatusSnapshot edge, List<String> lines) {
         lines.add(line("Edge", edge.edge().name() + " at " + edge.edge().endpoint()));
+        if (!edge.link().site().isEmpty()) {
+            lines.add(line("Site", edge.link().site()));
+        }
         lines.add(line("State", edge.state().label() + ", " + count(edge.clients(), "client")));
         for (Tunnel tunnel : edge.tunnels()) {
             lines.add(line("Tunnel", tunnel.node() + ": " + describe(tunnel)));

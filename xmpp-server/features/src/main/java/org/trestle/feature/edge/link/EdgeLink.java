@@ -24,6 +24,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Placement;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.EdgePolicy;
@@ -35,6 +36,7 @@ import org.trestle.feature.federation.policy.FederationMode;
 import org.trestle.feature.federation.policy.FederationStore;
 import org.trestle.feature.federation.stream.ServerStreamElements;
 import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.xmpp.policy.DrainingSites;
 
 /**
  * This node's control link to one edge proxy. It reconnects whenever the link is down. The client connections through
@@ -55,6 +57,9 @@ final class EdgeLink {
     private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(500);
     private static final Duration REDIAL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration GREETING_TIMEOUT = Duration.ofSeconds(10);
+    /** How long the clients of an edge in a drained site may stay. A node's own drain takes about as long. */
+    private static final Duration SITE_DRAIN_GRACE = Duration.ofSeconds(30);
+
     private static final int MAX_STATUS_REQUESTS = 64;
 
     private final Dependencies node;
@@ -73,6 +78,9 @@ final class EdgeLink {
     private boolean up;
     private boolean relaying;
     private boolean sentAccepting;
+
+    /** For how long the edge's site has been draining, or null if it is not. */
+    private @Nullable Duration siteDrain;
 
     /**
      * The number of heartbeats that the edge proxy has not answered yet. While it is zero, heartbeat replies are
@@ -151,14 +159,37 @@ final class EdgeLink {
                 data.size());
     }
 
+    /** Returns the edge's record, which is also draining while the edge's site is. */
+    private EdgeRecord effectiveEdge() {
+        return siteDrain == null ? edge : edge.withDraining(true);
+    }
+
+    /** Starts or ends the drain of the edge together with that of its site. */
+    private void followSiteDrain() {
+        boolean draining = profile != null && new DrainingSites(node.parts().cluster()).isInEffect(profile.site());
+        if (draining != (siteDrain != null)) {
+            siteDrain = draining ? Duration.ZERO : null;
+            publish();
+        }
+    }
+
     private void publish() {
         LinkState before = published.state();
         published = new Published(
-                new LinkState(edge, up, Duration.ZERO, profile, failure, roundTrip, clockOffset, up && relaying, 0),
+                new LinkState(
+                        effectiveEdge(),
+                        up,
+                        Duration.ZERO,
+                        profile,
+                        failure,
+                        roundTrip,
+                        clockOffset,
+                        up && relaying,
+                        0),
                 changedNanos);
         if (before.up() != up
                 || before.relaying() != (up && relaying)
-                || !before.edge().equals(edge)
+                || !before.edge().equals(effectiveEdge())
                 || !Objects.equals(before.profile(), profile)) {
             node.onChange().run();
         }
@@ -175,7 +206,8 @@ final class EdgeLink {
                         ControlMessage.VERSION,
                         node.parts().cluster().self().value(),
                         instance,
-                        node.parts().nodeName()));
+                        node.parts().nodeName(),
+                        node.parts().site()));
     }
 
     private Duration timeout() {
@@ -202,7 +234,11 @@ final class EdgeLink {
         } else if (welcomed ? timedOut : sinceDial.compareTo(GREETING_TIMEOUT) > 0) {
             connection.end(LinkFailure.SILENT);
         }
-        if (timedOut && data.size() > 0) {
+        if (siteDrain != null) {
+            siteDrain = siteDrain.plus(tickInterval());
+        }
+        boolean mustLeave = siteDrain != null && siteDrain.compareTo(SITE_DRAIN_GRACE) > 0;
+        if ((timedOut || mustLeave) && data.size() > 0) {
             data.resetAll();
         }
         synchronize();
@@ -213,6 +249,7 @@ final class EdgeLink {
      * while this node accepts clients, because its replicated state may be out of date at other times.
      */
     private void synchronize() {
+        followSiteDrain();
         if (!welcomed) {
             return;
         }
@@ -220,10 +257,10 @@ final class EdgeLink {
         boolean accepting = node.clients().isAccepting();
         if (accepting) {
             PolicySource source = new PolicySource(
-                    parts.cluster().status().peers().stream()
+                    parts.cluster().status().servers().stream()
                             .map(peer -> peer.id().value())
                             .collect(Collectors.toSet()),
-                    edge.draining(),
+                    effectiveEdge().draining(),
                     parts.store().names(),
                     parts.credentials().get(),
                     new FederationStore(parts.cluster().tables()).mode() != FederationMode.OFF);
@@ -334,7 +371,12 @@ final class EdgeLink {
 
     /** Returns whether the edge proxy can currently open connections to other XMPP servers on behalf of this node. */
     boolean connectsToServers() {
-        return up && welcomed && !edge.draining() && profile != null && profile.serverPort() != 0;
+        return up && welcomed && !effectiveEdge().draining() && profile != null && profile.serverPort() != 0;
+    }
+
+    /** Returns whether the edge proxy is in this node's site. */
+    boolean isNearby() {
+        return Placement.isSameSite(node.parts().site(), state().site());
     }
 
     /**

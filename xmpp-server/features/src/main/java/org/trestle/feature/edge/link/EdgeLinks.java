@@ -55,12 +55,14 @@ public final class EdgeLinks implements AutoCloseable {
     /**
      * The dependencies of the links.
      *
+     * @param site this node's site label, or an empty string
      * @param loops the event loops for data connections
      * @param credentials supplies the cluster's TURN keys and revocations
      */
     public record Parts(
             Cluster cluster,
             String nodeName,
+            String site,
             EdgeStore store,
             EventLoopGroup loops,
             Supplier<CredentialSnapshot> credentials,
@@ -136,6 +138,13 @@ public final class EdgeLinks implements AutoCloseable {
         return served != null && served.isAccepting();
     }
 
+    /** Returns the site of a client: that of its edge if it has one with a label, and otherwise this node's. */
+    public String siteOfClient(@Nullable String edge) {
+        EdgeLink link = edge == null ? null : links.get(edge);
+        String site = link == null ? "" : link.state().site();
+        return site.isEmpty() ? parts.site() : site;
+    }
+
     /** Returns the state of each link, ordered by the edge's name. */
     public List<LinkState> states() {
         return links.values().stream().map(EdgeLink::state).toList();
@@ -181,15 +190,11 @@ public final class EdgeLinks implements AutoCloseable {
     }
 
     /**
-     * Connects to another XMPP server through a randomly chosen edge proxy. The returned channel has no handlers, and
-     * reading is turned off.
+     * Connects to another XMPP server through a randomly chosen edge proxy, in this site if possible. The returned
+     * channel has no handlers, and reading is turned off.
      */
     public CompletionStage<Channel> connect(InetSocketAddress server, EventLoop target) {
-        return CompletableFuture.supplyAsync(
-                        () -> links.values().stream()
-                                .filter(EdgeLink::connectsToServers)
-                                .toList(),
-                        loop)
+        return CompletableFuture.supplyAsync(this::edgesForServers, loop)
                 .thenComposeAsync(
                         usable -> usable.isEmpty()
                                 ? CompletableFuture.failedFuture(
@@ -197,6 +202,13 @@ public final class EdgeLinks implements AutoCloseable {
                                 : usable.get(random.nextInt(usable.size()))
                                         .connect(server, TunnelTicket.create(random), target),
                         loop);
+    }
+
+    private List<EdgeLink> edgesForServers() {
+        List<EdgeLink> usable =
+                links.values().stream().filter(EdgeLink::connectsToServers).toList();
+        List<EdgeLink> nearby = usable.stream().filter(EdgeLink::isNearby).toList();
+        return nearby.isEmpty() ? usable : nearby;
     }
 
     /**

@@ -24,4 +24,10 @@ public record LinkState(
         Duration roundTrip,
         Duration clockOffset,
         boolean relaying,
-        int clients) {}
+        int clients) {
+
+    /** Returns the edge's site label; empty if it has none or has never been connected. */
+    public String site() {
+        return profile == null ? "" : profile.site();
+    }
+}

@@ -3,8 +3,8 @@ package org.trestle.feature.edge.serve;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -12,6 +12,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.shredzone.acme4j.Login;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.Placement;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.feature.edge.EdgeCredentials;
 import org.trestle.feature.edge.EdgeRecord;
@@ -62,15 +63,15 @@ public final class EdgeTurnServerAdvertiser implements ExtDiscoServiceProvider {
         return outside ? parts.external() : parts.inside();
     }
 
-    private Map<Service, EdgeRecord> ofEdges() {
-        Map<Service, EdgeRecord> services = new LinkedHashMap<>();
+    private Map<Service, LinkState> ofEdges() {
+        Map<Service, LinkState> services = new LinkedHashMap<>();
         for (LinkState link : parts.links().states()) {
             AdvertisedEdgeConfig profile = link.profile();
             if (profile != null && link.relaying() && !link.edge().draining()) {
                 List<Service> offered = outside
                         ? publicServices(profile)
                         : List.of(new Service("turn", "udp", link.edge().host(), profile.turnPort()));
-                offered.forEach(service -> services.putIfAbsent(service, link.edge()));
+                offered.forEach(service -> services.putIfAbsent(service, link));
             }
         }
         return services;
@@ -94,9 +95,19 @@ public final class EdgeTurnServerAdvertiser implements ExtDiscoServiceProvider {
 
     @Override
     public List<Service> services() {
-        Set<Service> all = new LinkedHashSet<>(ofEdges().keySet());
-        all.addAll(others().services());
-        return List.copyOf(all);
+        return offers(null, "").stream().map(Offer::service).toList();
+    }
+
+    @Override
+    public List<Offer> offers(@Nullable String edge, String site) {
+        String nearest = site.isEmpty() ? parts.links().siteOfClient(edge) : site;
+        Map<Service, Offer> all = new LinkedHashMap<>();
+        ofEdges().entrySet().stream()
+                .map(entry -> new Offer(entry.getKey(), entry.getValue().site()))
+                .sorted(Comparator.comparing(offer -> !Placement.isSameSite(nearest, offer.site())))
+                .forEach(offer -> all.put(offer.service(), offer));
+        others().offers(edge, nearest).forEach(offer -> all.putIfAbsent(offer.service(), offer));
+        return List.copyOf(all.values());
     }
 
     @Override
@@ -112,15 +123,16 @@ public final class EdgeTurnServerAdvertiser implements ExtDiscoServiceProvider {
      */
     @Override
     public Logins logins(String name, String loginReference) {
-        Map<Service, EdgeRecord> edges = ofEdges();
+        Map<Service, LinkState> edges = ofEdges();
         Set<Service> otherServices = Set.copyOf(others().services());
         Logins otherLogins = others().logins(name, loginReference);
         Instant now = parts.clock().get();
         return service -> {
-            EdgeRecord edge = edges.get(service);
-            if (edge == null) {
+            LinkState link = edges.get(service);
+            if (link == null) {
                 return otherServices.contains(service) ? otherLogins.of(service) : null;
             }
+            EdgeRecord edge = link.edge();
             IssuedCredentials issued = EdgeCredentials.issue(
                     edge, parts.credentials().get(), name, parts.lifetime().get(), now);
             return issued == null ? null : new Login(issued.username(), issued.password(), issued.expires());

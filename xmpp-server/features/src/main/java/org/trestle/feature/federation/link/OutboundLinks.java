@@ -406,7 +406,7 @@ public final class OutboundLinks implements FederationGateway {
             return;
         }
         long now = federation.nanos();
-        Set<NodeId> up = services.cluster.status().peers().stream()
+        Set<NodeId> up = services.cluster.status().servers().stream()
                 .filter(ClusterStatus.Peer::up)
                 .map(ClusterStatus.Peer::id)
                 .collect(Collectors.toSet());

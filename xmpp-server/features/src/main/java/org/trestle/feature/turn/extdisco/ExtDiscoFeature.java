@@ -9,8 +9,10 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Logins;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Offer;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Service;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -61,7 +63,7 @@ public final class ExtDiscoFeature implements Feature {
                         // session may
                         // have switched between an edge proxy and a direct connection.
                         (isOutside ? inside : outside).push().forget(request.iq());
-                        list(side.services(), side.push(), request, logins(context, side, request));
+                        list(offers(context, side, request), side.push(), request, logins(context, side, request));
                     }
                 });
         context.iq(
@@ -100,13 +102,24 @@ public final class ExtDiscoFeature implements Feature {
         return context.components().get().contains(from.domain());
     }
 
-    private static void list(
-            ExtDiscoServiceProvider services, ServiceUpdatePusher push, IqRequest request, Logins logins) {
+    /** Returns the services with the nearest first. A call bridge states its site, which may differ from its node's. */
+    private static List<Offer> offers(FeatureContext context, Side side, IqRequest request) {
+        Endpoint session = context.services()
+                .localSession(Objects.requireNonNull(request.iq().from()));
+        return side.services()
+                .offers(
+                        session == null
+                                ? null
+                                : session.stream().connectionPeer().edge(),
+                        Objects.requireNonNullElse(request.element().attribute("site"), ""));
+    }
+
+    private static void list(List<Offer> offers, ServiceUpdatePusher push, IqRequest request, Logins logins) {
         String type = request.element().attribute("type");
         Element.Builder list = Element.of("services", NAMESPACE).attribute("type", type);
-        for (Service service : services.services()) {
-            if (type == null || type.equals(service.type())) {
-                list.child(ServiceElements.element(service, logins.of(service), null));
+        for (Offer offer : offers) {
+            if (type == null || type.equals(offer.service().type())) {
+                list.child(ServiceElements.element(offer, logins.of(offer.service())));
             }
         }
         push.subscribe(request.iq(), type);

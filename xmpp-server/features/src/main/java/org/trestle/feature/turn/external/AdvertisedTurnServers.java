@@ -33,10 +33,15 @@ public final class AdvertisedTurnServers implements ExtDiscoServiceProvider {
 
     @Override
     public List<Service> services() {
-        List<Service> all = new ArrayList<>(own.services());
+        return offers(null, "").stream().map(Offer::service).toList();
+    }
+
+    @Override
+    public List<Offer> offers(@Nullable String edge, String site) {
+        List<Offer> all = new ArrayList<>(own.offers(edge, site));
         for (Service other : byService().keySet()) {
-            if (!all.contains(other)) {
-                all.add(other);
+            if (all.stream().noneMatch(offer -> offer.service().equals(other))) {
+                all.add(new Offer(other, ""));
             }
         }
         return all;
