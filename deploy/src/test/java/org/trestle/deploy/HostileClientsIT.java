@@ -144,13 +144,14 @@ final class HostileClientsIT {
             assertTrue(alarms.size() > 1, "the visitors reached several limits, and alarms said so: " + alarms);
         }
 
+        // A link to a server that answers stays open for ten idle minutes, unless the operator refuses that server.
+        // This also ends its streams, whose buffered messages would otherwise arrive after the offline user has read.
+        cluster.node(1).command("xmpp", "federation", "deny", RemoteAbuses.DOMAIN);
         bystanders.readOfflineMessages();
         // An account keeps its data until it is deleted. Guests expire, which deleting them anticipates.
         HostileVisitor.ACCOUNTS.forEach(this::deleteUser);
         HostileVisitor.GUESTS.forEach(this::deleteUser);
         cluster.node(1).tryCommand("xmpp", "room", "destroy", RemoteAbuses.ROOM, "--force");
-        // A link to a server that answers stays open for ten idle minutes, unless the operator refuses that server.
-        cluster.node(1).command("xmpp", "federation", "deny", RemoteAbuses.DOMAIN);
         cluster.node(1).command("space", "set", LINK_CALL_ID, "--new-link");
         awaitBaseline(budgetsBefore, heapsBefore);
         for (int i = 0; i < cluster.nodes().size(); i++) {
@@ -318,9 +319,28 @@ final class HostileClientsIT {
         CompletableFuture<Void> end = CompletableFuture.runAsync(
                 visitor::close,
                 CompletableFuture.delayedExecutor(VISIT.toMillis(), TimeUnit.MILLISECONDS, Runnable::run));
+        System.out.println(visit + " starts");
+        long nodesBefore = nodesCpuMillis();
+        long testBefore = cpuMillis(ProcessHandle.current());
         visit.abuse().run(visitor);
         end.join();
-        System.out.println(visit + " completed " + visitor.completedSteps() + " steps");
+        System.out.printf(
+                "%s completed %d steps; meanwhile the nodes used %d ms of processor time, and this test %d ms%n",
+                visit,
+                visitor.completedSteps(),
+                nodesCpuMillis() - nodesBefore,
+                cpuMillis(ProcessHandle.current()) - testBefore);
+    }
+
+    private long nodesCpuMillis() {
+        return cluster.nodes().stream()
+                .flatMap(node -> ProcessHandle.of(node.pid()).stream())
+                .mapToLong(HostileClientsIT::cpuMillis)
+                .sum();
+    }
+
+    private static long cpuMillis(ProcessHandle process) {
+        return process.info().totalCpuDuration().orElseThrow().toMillis();
     }
 
     private void awaitBaseline(Map<String, Double> budgetsBefore, List<Long> heapsBefore) throws Exception {
