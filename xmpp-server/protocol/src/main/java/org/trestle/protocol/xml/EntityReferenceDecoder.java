@@ -18,7 +18,12 @@ final class EntityReferenceDecoder {
     /** Appends text with its references resolved and its line endings normalized. */
     static void appendText(StringBuilder out, byte[] in, int from, int to) {
         String raw = new String(in, from, to - from, StandardCharsets.UTF_8);
-        append(out, raw, false);
+        // Most long texts, such as Base64, need no decoding, and copying them whole is many times faster.
+        if (raw.indexOf('&') < 0 && raw.indexOf('\r') < 0) {
+            out.append(raw);
+        } else {
+            append(out, raw, false);
+        }
     }
 
     /** Appends the content of a CDATA section. */

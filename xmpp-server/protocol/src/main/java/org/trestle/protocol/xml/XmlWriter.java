@@ -180,6 +180,9 @@ public final class XmlWriter {
         int from = 0;
         for (int i = 0; i < value.length(); i++) {
             char c = value.charAt(i);
+            if (c > '>' && c < Character.MIN_SURROGATE) {
+                continue;
+            }
             String escaped =
                     c < Character.MIN_SURROGATE ? escaped(c, attribute) : isLegal(value, i) ? null : REPLACEMENT;
             if (escaped != null) {
