@@ -8,8 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.node.EdgeFixture.PUBLISHED;
 import static org.trestle.node.EdgeFixture.assertContains;
 
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -19,6 +22,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -42,6 +46,15 @@ import org.trestle.turn.probe.ProbeTarget;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.turn.probe.RelayProbe;
 import org.trestle.turn.probe.RelayProbeResult;
+import org.trestle.turn.stun.AttributeType;
+import org.trestle.turn.stun.LongTermKey;
+import org.trestle.turn.stun.MessageIntegrity;
+import org.trestle.turn.stun.PasswordAlgorithm;
+import org.trestle.turn.stun.StunClass;
+import org.trestle.turn.stun.StunMessage;
+import org.trestle.turn.stun.StunMethod;
+import org.trestle.turn.stun.StunWriter;
+import org.trestle.xmpp.session.DeviceNames;
 import org.trestle.xmpp.stream.WireClient;
 
 /** Verifies what clients get through a real edge that is behind a static NAT and enrolled with a real node. */
@@ -273,6 +286,74 @@ final class EdgeClientsTest {
                 assertContains(PUBLIC, result.message());
             }
         }
+    }
+
+    @Test
+    void credentialsAndAllocationsEndWithTheirLogin() throws Exception {
+        InetSocketAddress relay = edge.outside(TestEdge.TURN);
+        ProbeLogin other = loginOf("other");
+        try (WireClient phone = EdgeFixture.login(edge.outside(TestEdge.CLIENT), "phone");
+                WireClient tablet = node.loginInside("tablet");
+                Socket call =
+                        holdAllocation(relay, EdgeFixture.relays(phone).get(0).login());
+                Socket otherCall = holdAllocation(relay, other)) {
+            ProbeLogin inCall = EdgeFixture.relays(phone).get(0).login();
+            ProbeLogin idle = EdgeFixture.relays(tablet).get(0).login();
+            for (String resource : List.of("phone", "tablet")) {
+                node.run("xmpp user revoke alice@example.com " + DeviceNames.ofResource("alice@example.com", resource));
+            }
+            // The client sends nothing, so the relay has to end the allocation by itself.
+            TestEdge.assertClosed(call);
+            assertTrue(allocate(relay, Protocol.TCP, inCall).refusesLogin());
+            TestEdge.eventually(
+                    "short allocations are refused too",
+                    () -> allocate(relay, Protocol.TCP, idle).refusesLogin());
+
+            assertEquals(
+                    StunClass.SUCCESS,
+                    exchange(otherCall, StunMethod.BINDING, request -> {}).messageClass());
+            assertTrue(allocate(relay, Protocol.TCP, other).allocated());
+            assertTrue(allocate(relay, Protocol.TCP, loginOf("phone")).allocated());
+        }
+    }
+
+    private static ProbeLogin loginOf(String resource) throws IOException {
+        try (WireClient client = EdgeFixture.login(edge.outside(TestEdge.CLIENT), resource)) {
+            return EdgeFixture.relays(client).get(0).login();
+        }
+    }
+
+    /** Returns a connection with an allocation, which the relay closes when the allocation ends. */
+    private static Socket holdAllocation(InetSocketAddress relay, ProbeLogin login) throws IOException {
+        Socket socket = new Socket(relay.getAddress(), relay.getPort());
+        socket.setSoTimeout(TestEdge.TIMEOUT_MILLIS);
+        Consumer<StunWriter> udp = request -> request.number(AttributeType.REQUESTED_TRANSPORT, 17 << 24);
+        StunMessage challenge = exchange(socket, StunMethod.ALLOCATE, udp);
+        String realm = new String(challenge.value(AttributeType.REALM), StandardCharsets.UTF_8);
+        byte[] key = LongTermKey.of(PasswordAlgorithm.MD5, login.username(), realm, login.password());
+        StunMessage answer = exchange(
+                socket,
+                StunMethod.ALLOCATE,
+                udp.andThen(request -> request.text(AttributeType.USERNAME, login.username())
+                        .text(AttributeType.REALM, realm)
+                        .value(AttributeType.NONCE, challenge.value(AttributeType.NONCE))
+                        .integrity(new MessageIntegrity(), key)));
+        assertEquals(StunClass.SUCCESS, answer.messageClass());
+        return socket;
+    }
+
+    private static StunMessage exchange(Socket socket, StunMethod method, Consumer<StunWriter> attributes)
+            throws IOException {
+        StunWriter writer = new StunWriter();
+        writer.begin(Unpooled.buffer(), method.type(StunClass.REQUEST), 0, System.nanoTime());
+        attributes.accept(writer);
+        socket.getOutputStream().write(ByteBufUtil.getBytes(writer.end()));
+        byte[] header = socket.getInputStream().readNBytes(20);
+        byte[] body = socket.getInputStream()
+                .readNBytes(Unpooled.wrappedBuffer(header).getUnsignedShort(2));
+        StunMessage answer = new StunMessage();
+        assertTrue(answer.read(Unpooled.copiedBuffer(header, body)));
+        return answer;
     }
 
     @Test

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.edge.forward.EdgeTurnRelayOperations;
+import org.trestle.edge.forward.RevokedLoginCache;
 import org.trestle.edge.protocol.EdgePolicy;
 import org.trestle.edge.protocol.EdgeStatusReport.Activity;
 import org.trestle.edge.protocol.EdgeStatusReport.RelayRefusals;
@@ -20,7 +21,6 @@ import org.trestle.net.SniKeyManager;
 import org.trestle.runtime.relay.EmbeddedTurnRelay;
 import org.trestle.runtime.relay.RelayAddressPlan;
 import org.trestle.runtime.relay.TurnConfig;
-import org.trestle.turn.credentials.RevokedLogins;
 import org.trestle.turn.credentials.TurnRestSharedSecret;
 import org.trestle.turn.journal.RejectedRequestSummary;
 import org.trestle.turn.journal.RelayEventLogger;
@@ -41,6 +41,7 @@ final class EdgeTurnRelay implements EdgeTurnRelayOperations, AlternateServers {
     private static final int MAX_REPORTED_CHARS = 400;
 
     private final RelayEventLogger journal = new RelayEventLogger(System::currentTimeMillis);
+    private final RevokedLoginCache revokedLogins = new RevokedLoginCache();
     private final SniKeyManager keys;
     private volatile EdgePolicy policy = EdgePolicy.NONE;
     private volatile @Nullable EmbeddedTurnRelay relay;
@@ -62,7 +63,7 @@ final class EdgeTurnRelay implements EdgeTurnRelayOperations, AlternateServers {
                         new EmbeddedTurnRelay.Dependencies(
                                 realm == null ? TurnConfig.DEFAULT_REALM : realm,
                                 () -> policy.credentials(),
-                                RevokedLogins.NONE,
+                                revokedLogins,
                                 this,
                                 journal,
                                 keys,
@@ -97,6 +98,11 @@ final class EdgeTurnRelay implements EdgeTurnRelayOperations, AlternateServers {
     @Override
     public boolean isRunning() {
         return relay != null;
+    }
+
+    @Override
+    public RevokedLoginCache revokedLogins() {
+        return revokedLogins;
     }
 
     @Override

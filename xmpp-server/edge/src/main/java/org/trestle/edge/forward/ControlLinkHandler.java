@@ -10,6 +10,7 @@ import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.security.cert.X509Certificate;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -128,7 +129,12 @@ final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessag
                     heartbeat.stamp(),
                     System.currentTimeMillis(),
                     edge.relay().isRunning(),
-                    edge.nodes().isForeign(sender)));
+                    edge.nodes().isForeign(sender),
+                    true));
+            checkLogins(sender);
+        } else if (message instanceof ControlMessage.CorrectLogins corrections
+                && !edge.nodes().isForeign(sender)) {
+            edge.relay().revokedLogins().correct(corrections.revoked());
         } else if (message instanceof ControlMessage.Configure configure) {
             edge.nodes().configure(sender, configure.policy());
         } else if (message instanceof ControlMessage.Decline decline) {
@@ -139,6 +145,16 @@ final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessag
             reply(new ControlMessage.Status(edge.report().apply(request)));
         } else if (message instanceof ControlMessage.Revoke && !edge.nodes().isForeign(sender)) {
             edge.nodes().revoke("this edge was removed from its cluster");
+        }
+    }
+
+    /** Asks only a member that accepts clients, because the replicated state of another node may be out of date. */
+    private void checkLogins(NodeTunnel member) {
+        if (member.isAccepting() && !edge.nodes().isForeign(member)) {
+            Map<String, Boolean> logins = edge.relay().revokedLogins().nextCheck();
+            if (!logins.isEmpty()) {
+                reply(new ControlMessage.CheckLogins(logins));
+            }
         }
     }
 

@@ -16,6 +16,8 @@ public interface EdgeTurnRelayOperations {
 
     boolean isRunning();
 
+    RevokedLoginCache revokedLogins();
+
     EdgeStatusReport.RelayState state();
 
     /**

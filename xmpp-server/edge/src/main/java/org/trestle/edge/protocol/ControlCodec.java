@@ -10,6 +10,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.edge.protocol.ControlMessage.Configure;
 import org.trestle.edge.protocol.ControlMessage.Decline;
@@ -56,6 +57,8 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
     private static final int REVOKE = 12;
     private static final int CONNECT = 13;
     private static final int CONNECTED = 14;
+    private static final int CHECK_LOGINS = 20;
+    private static final int CORRECT_LOGINS = 21;
 
     private int maxFrameBytes;
 
@@ -131,6 +134,13 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
             out.writeLong(reply.clockMillis());
             out.writeBoolean(reply.relaying());
             out.writeBoolean(reply.foreign());
+            out.writeBoolean(reply.checksLogins());
+        } else if (message instanceof ControlMessage.CheckLogins check) {
+            out.writeByte(CHECK_LOGINS);
+            writeLogins(out, check.revoked());
+        } else if (message instanceof ControlMessage.CorrectLogins corrections) {
+            out.writeByte(CORRECT_LOGINS);
+            writeLogins(out, corrections.revoked());
         } else if (message instanceof Configure configure) {
             out.writeByte(CONFIGURE);
             EdgePolicyCodec.write(out, configure.policy());
@@ -178,7 +188,14 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
             case REFUSED -> new Refused(ControlMessageFieldCodec.text(in));
             case HEARTBEAT -> new Heartbeat(in.readLong(), in.readBoolean());
             case HEARTBEAT_REPLY ->
-                new HeartbeatReply(in.readLong(), in.readLong(), in.readBoolean(), in.readBoolean());
+                new HeartbeatReply(
+                        in.readLong(),
+                        in.readLong(),
+                        in.readBoolean(),
+                        in.readBoolean(),
+                        in.available() > 0 && in.readBoolean());
+            case CHECK_LOGINS -> new ControlMessage.CheckLogins(logins(in));
+            case CORRECT_LOGINS -> new ControlMessage.CorrectLogins(logins(in));
             case CONFIGURE -> new Configure(EdgePolicyCodec.read(in));
             case OPEN ->
                 new Open(
@@ -194,6 +211,17 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
             case CONNECTED -> new ControlMessage.Connected(ticket(in), ControlMessageFieldCodec.text(in));
             default -> null;
         };
+    }
+
+    private static void writeLogins(DataOutputStream out, Map<String, Boolean> revoked) throws IOException {
+        ControlMessageFieldCodec.list(out, revoked.entrySet(), login -> {
+            out.writeUTF(login.getKey());
+            out.writeBoolean(login.getValue());
+        });
+    }
+
+    private static Map<String, Boolean> logins(DataInputStream in) throws IOException {
+        return ControlMessageFieldCodec.map(in, ControlMessage.CheckLogins.MAX_LOGINS, in::readBoolean);
     }
 
     private static void write(DataOutputStream out, TunnelTicket ticket) throws IOException {

@@ -1,6 +1,7 @@
 package org.trestle.edge.protocol;
 
 import java.net.InetSocketAddress;
+import java.util.Map;
 
 /**
  * A message on the control connection between a node and an edge. The comment of each message type states which side
@@ -55,8 +56,25 @@ public sealed interface ControlMessage {
      * @param clockMillis the edge's wall clock
      * @param relaying whether the edge's TURN relay is running
      * @param foreign whether the edge ignores this node, because it serves a cluster of which the node is not a member
+     * @param checksLogins whether the edge understands TURN usernames that refer to a login, and sends {@link CheckLogins}
      */
-    record HeartbeatReply(long stamp, long clockMillis, boolean relaying, boolean foreign) implements ControlMessage {}
+    record HeartbeatReply(long stamp, long clockMillis, boolean relaying, boolean foreign, boolean checksLogins)
+            implements ControlMessage {}
+
+    /**
+     * Sent by the edge, at most once per {@link Heartbeat}, to ask about the logins that its relay's clients refer to.
+     *
+     * @param revoked maps each encrypted login to whether the edge currently treats it as revoked
+     */
+    record CheckLogins(Map<String, Boolean> revoked) implements ControlMessage {
+        public static final int MAX_LOGINS = 1000;
+
+        /** The maximum length of an encrypted login. It leaves room for the rest of a STUN username. */
+        public static final int MAX_LOGIN_CHARS = 400;
+    }
+
+    /** A node's reply to {@link CheckLogins}, with only the entries that were wrong. It is omitted if there are none. */
+    record CorrectLogins(Map<String, Boolean> revoked) implements ControlMessage {}
 
     /** Sent by a node to give the edge its settings, after {@link Welcome} and again whenever the settings change. */
     record Configure(EdgePolicy policy) implements ControlMessage {}

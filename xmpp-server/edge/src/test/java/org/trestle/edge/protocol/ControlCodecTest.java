@@ -51,7 +51,9 @@ final class ControlCodecTest {
                     "east")),
             new ControlMessage.Refused("no"),
             new ControlMessage.Heartbeat(-5, true),
-            new ControlMessage.HeartbeatReply(-5, 1000, true, false),
+            new ControlMessage.HeartbeatReply(-5, 1000, true, false, true),
+            new ControlMessage.CheckLogins(Map.of("a", false, "b", true)),
+            new ControlMessage.CorrectLogins(Map.of("a", true)),
             new ControlMessage.Configure(new EdgePolicy(
                     Set.of("a", "b"),
                     true,

@@ -38,9 +38,18 @@ public final class EdgeCredentials {
                 cluster.timeLimited());
     }
 
-    /** Issues credentials for the edge's relay. Returns null if the cluster issues no time-limited credentials at the moment. */
+    /**
+     * Issues credentials for the edge's relay. Returns null if the cluster issues no time-limited credentials at the moment.
+     *
+     * @param loginReference the login with which the credentials end, or empty
+     */
     public static @Nullable IssuedCredentials issue(
-            EdgeRecord edge, CredentialSnapshot cluster, String user, Duration lifetime, Instant now) {
+            EdgeRecord edge,
+            CredentialSnapshot cluster,
+            String user,
+            String loginReference,
+            Duration lifetime,
+            Instant now) {
         TurnRestSharedSecret newest = cluster.newest();
         if (newest == null) {
             return null;
@@ -51,7 +60,10 @@ public final class EdgeCredentials {
                 List.of(newest),
                 revocation == null ? Map.of() : Map.of(user, revocation),
                 cluster.timeLimited());
-        return forEdge(edge, relevant).issue(pseudonym(edge, user), lifetime, now);
+        String login = loginReference.isEmpty()
+                ? ""
+                : new EdgeLoginCipher(edge).encrypt(new EdgeLoginCipher.Login(user, loginReference));
+        return forEdge(edge, relevant).issue(pseudonym(edge, user), login, lifetime, now);
     }
 
     private static TurnRestSharedSecret derive(EdgeRecord edge, TurnRestSharedSecret key) {
@@ -71,7 +83,7 @@ public final class EdgeCredentials {
         return Base64.getUrlEncoder().encodeToString(Arrays.copyOf(digest, PSEUDONYM_BYTES));
     }
 
-    private static byte[] hmac(byte[] key, String text) {
+    static byte[] hmac(byte[] key, String text) {
         try {
             Mac mac = Mac.getInstance("HmacSHA256");
             mac.init(new SecretKeySpec(key, "HmacSHA256"));

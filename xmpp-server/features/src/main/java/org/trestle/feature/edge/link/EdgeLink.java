@@ -25,12 +25,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Placement;
+import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.EdgePolicy;
 import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.feature.edge.EdgeCredentials;
+import org.trestle.feature.edge.EdgeLoginCipher;
 import org.trestle.feature.edge.EdgeRecord;
 import org.trestle.feature.federation.policy.FederationMode;
 import org.trestle.feature.federation.policy.FederationStore;
@@ -78,6 +80,10 @@ final class EdgeLink {
     private boolean up;
     private boolean relaying;
     private boolean sentAccepting;
+    private volatile boolean checksLogins;
+
+    /** Whether the edge may ask about logins. Each heartbeat reply allows one request, which limits this node's work. */
+    private boolean mayCheckLogins;
 
     /** For how long the edge's site has been draining, or null if it is not. */
     private @Nullable Duration siteDrain;
@@ -306,6 +312,9 @@ final class EdgeLink {
         } else if (message instanceof ControlMessage.HeartbeatReply reply && unansweredHeartbeats > 0) {
             unansweredHeartbeats--;
             heartbeatReply(reply);
+        } else if (message instanceof ControlMessage.CheckLogins check && mayCheckLogins) {
+            mayCheckLogins = false;
+            correctLogins(check.revoked());
         } else if (message instanceof ControlMessage.Open request) {
             data.dial(
                     edge, request, () -> node.loop().execute(() -> send(new ControlMessage.Decline(request.ticket()))));
@@ -321,7 +330,31 @@ final class EdgeLink {
         }
     }
 
+    /** Returns whether the edge asks the nodes about the logins in TURN usernames. Thread-safe. */
+    boolean checksLogins() {
+        return checksLogins;
+    }
+
+    /** Ignores the logins that this cluster has not issued, so that invented ones cannot fill the edge's cache. */
+    private void correctLogins(Map<String, Boolean> assumedRevoked) {
+        EdgeLoginCipher cipher = new EdgeLoginCipher(edge);
+        CredentialRevocations revocations =
+                new CredentialRevocations(node.parts().cluster().tables());
+        Map<String, Boolean> corrections = new HashMap<>();
+        assumedRevoked.forEach((encrypted, assumed) -> {
+            EdgeLoginCipher.Login login = cipher.decrypt(encrypted);
+            if (login != null && revocations.isReferenceRevoked(login.account(), login.reference()) != assumed) {
+                corrections.put(encrypted, !assumed);
+            }
+        });
+        if (!corrections.isEmpty()) {
+            send(new ControlMessage.CorrectLogins(corrections));
+        }
+    }
+
     private void heartbeatReply(ControlMessage.HeartbeatReply reply) {
+        checksLogins = reply.checksLogins();
+        mayCheckLogins = true;
         silence = Duration.ZERO;
         roundTrip = Duration.ofNanos(Math.max(0, System.nanoTime() - reply.stamp()));
         clockOffset = Duration.between(

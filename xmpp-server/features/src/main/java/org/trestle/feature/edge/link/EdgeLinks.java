@@ -145,6 +145,12 @@ public final class EdgeLinks implements AutoCloseable {
         return site.isEmpty() ? parts.site() : site;
     }
 
+    /** Returns whether an edge has announced that it ends TURN credentials with the login that obtained them. */
+    public boolean checksLogins(String name) {
+        EdgeLink link = links.get(name);
+        return link != null && link.checksLogins();
+    }
+
     /** Returns the state of each link, ordered by the edge's name. */
     public List<LinkState> states() {
         return links.values().stream().map(EdgeLink::state).toList();

@@ -133,8 +133,15 @@ public final class EdgeTurnServerAdvertiser implements ExtDiscoServiceProvider {
                 return otherServices.contains(service) ? otherLogins.of(service) : null;
             }
             EdgeRecord edge = link.edge();
+            // An older edge would take the login for a part of the pseudonym, and miss a revocation of the user.
+            String login = parts.links().checksLogins(edge.name()) ? loginReference : "";
             IssuedCredentials issued = EdgeCredentials.issue(
-                    edge, parts.credentials().get(), name, parts.lifetime().get(), now);
+                    edge,
+                    parts.credentials().get(),
+                    name,
+                    login,
+                    parts.lifetime().get(),
+                    now);
             return issued == null ? null : new Login(issued.username(), issued.password(), issued.expires());
         };
     }
