@@ -95,7 +95,7 @@ public enum LimitedRate {
     // The store and federation.
     STORE_READ_BYTES(
             new RateLimit(16L << 20, Duration.ofSeconds(2)),
-            "Data that the requests of a principal load from the store; a read counts as at least 4 KiB. Each class of free identities may load twice as much.",
+            "Data that the requests of a principal load from the store; a read counts as at least 4 KiB. For free identities, the rest of a read counts 16 times, and each class may load four times as much.",
             "The principal's next read waits."),
     ARCHIVED_BYTES(
             new RateLimit(256L << 20, Duration.ofDays(1)),

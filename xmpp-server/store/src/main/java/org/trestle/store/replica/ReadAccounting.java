@@ -27,6 +27,15 @@ final class ReadAccounting {
     private static final int MIN_READ_BYTES = 4 << 10;
     private static final int RECORD_OVERHEAD_BYTES = 128;
 
+    /**
+     * How often the data beyond {@link #MIN_READ_BYTES} counts for a principal with free identities. Every node grants
+     * the rate, and a reply is parsed, serialized, replicated and encrypted. At an account's rate, one remote domain or
+     * one join link could keep the processors of a small cluster busy.
+     */
+    private static final int FREE_IDENTITY_WEIGHT = 16;
+
+    private static final int CLASS_TOTAL_FACTOR = 4;
+
     private final ReplicatedStore store;
     private final Timers timers;
     private final BudgetShares memory;
@@ -38,7 +47,7 @@ final class ReadAccounting {
         this.memory = new ResourceBudget(LimitedResource.STORE_READS, LimitedResource.STORE_READS.heapBytes(), registry)
                 .perPrincipal();
         this.rate = new KeyedRateLimiter(LimitedRate.STORE_READ_BYTES, timers::nanos)
-                .withClassTotal(LimitedRate.STORE_READ_BYTES.limit().times(2));
+                .withClassTotal(LimitedRate.STORE_READ_BYTES.limit().times(CLASS_TOTAL_FACTOR));
     }
 
     /** Implements {@link Store#readFor}. */
@@ -108,7 +117,8 @@ final class ReadAccounting {
         }
 
         private void loaded(long bytes, boolean isArchivePage) {
-            rate.charge(principal, Math.max(0, bytes - MIN_READ_BYTES));
+            int weight = principal.type().hasFreeIdentities() ? FREE_IDENTITY_WEIGHT : 1;
+            rate.charge(principal, weight * Math.max(0, bytes - MIN_READ_BYTES));
             synchronized (lock) {
                 if (closed) {
                     return;

@@ -1,6 +1,7 @@
 package org.trestle.store.replica;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.store.StoreConformance.await;
 import static org.trestle.store.StoreConformance.refusal;
@@ -88,6 +89,28 @@ final class StorePrincipalsTest extends StoreFixture {
         answered.complete(true);
         await(request);
         assertEquals(0, loadedBytes());
+    }
+
+    @Test
+    void largeReadsDelayTheirRemoteDomainButNobodyElse() throws Exception {
+        start(1);
+        await(store(0).write().put("a", "k", new byte[MESSAGE_BYTES]).commit());
+        for (int user = 0; user < 5; user++) {
+            await(readLargeRecord(Principal.remote("u@s" + user + ".y.org", "s" + user + ".y.org")));
+        }
+        CompletableFuture<?> delayed = readLargeRecord(Principal.remote("u@y.org", "y.org"));
+        await(readLargeRecord(Principal.remote("u@z.org", "z.org")));
+        for (int read = 0; read < 20; read++) {
+            await(readLargeRecord(ACCOUNT));
+        }
+        assertFalse(delayed.isDone());
+        cluster.runUntil(delayed::isDone);
+        await(delayed);
+    }
+
+    private CompletableFuture<?> readLargeRecord(Principal principal) {
+        return store(0).readFor(StoreRequester.of(principal), reader -> reader.read(KeyValueQuery.key("a", "k")))
+                .toCompletableFuture();
     }
 
     @Test
