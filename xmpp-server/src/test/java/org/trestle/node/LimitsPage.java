@@ -144,7 +144,8 @@ final class LimitsPage {
                 units to the sender's [allowance](#rates). The handler may refuse more senders than its rule does.
 
                 An IQ request is charged to its principal, and an HTTP request to its network. Components are exempt. Available presence, non-stanza
-                elements and the end of a subscription are charged, but never refused. Messages, directed presence, the HTTP
+                elements and the end of a subscription are charged, but never refused. So are the responses to the server's own
+                requests, except that those of another server are dropped at its limit. Messages, directed presence, the HTTP
                 requests of an authenticated BOSH session, WebSocket upgrades and uploads cost no units; their connections and budgets limit them.
                 """);
         page.row("Handler", "Open to", "Cost", "Units");
@@ -165,6 +166,8 @@ final class LimitsPage {
                 targets.put(cells("Presence subscriptions", handler.policy()), Set.of());
             } else if (handler instanceof DeclaredHandler.PresenceListener listener) {
                 targets.put(cells("Available presence, for " + listener.name(), handler.policy()), Set.of());
+            } else if (handler instanceof DeclaredHandler.Responses responses) {
+                targets.put(cells("Responses with the ID `" + responses.prefix() + "-…`", handler.policy()), Set.of());
             } else if (handler instanceof DeclaredHandler.Service service) {
                 targets.put(cells("Service `" + service.name() + "`", handler.policy()), Set.of());
             }

@@ -62,6 +62,9 @@ final class StanzaAccessMatrixTest {
     private static final String OPEN = "<stream:stream to='" + DOMAIN
             + "' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>";
 
+    /** So many responses cost more than any other work that is charged meanwhile. */
+    private static final int RESPONSES = 50;
+
     /** A connected principal. {@code account} is its bare JID at the tested server, if it has one. */
     private record Sender(
             Wire wire, String address, @Nullable String account, boolean subscribed) {}
@@ -72,7 +75,7 @@ final class StanzaAccessMatrixTest {
     private Accounts accounts;
     private List<DeclaredHandler> handlers;
 
-    /** The handlers of presence and of non-stanza elements, which have no reply. */
+    /** The handlers of presence, of IQ responses and of non-stanza elements, which have no reply. */
     private List<DeclaredHandler> oneWayHandlers;
 
     private int number;
@@ -165,6 +168,31 @@ final class StanzaAccessMatrixTest {
                         .map(type -> DynamicTest.dynamicTest(type + " " + handler, () -> checkCharge(handler, type))));
     }
 
+    /** The guard charges a response only if it passes it on, so the charge shows whether the handler has run. */
+    @TestFactory
+    Stream<DynamicTest> responseHandlersApplyTheirRuleToEveryClassOfPrincipal() {
+        List<DeclaredHandler> responseHandlers = oneWayHandlers.stream()
+                .filter(DeclaredHandler.Responses.class::isInstance)
+                .toList();
+        assertTrue(responseHandlers.size() >= 4, "the features have registered their handlers");
+        RequestCostLimiter costs = site.servers.get(0).core().features().requestCosts();
+        return responseHandlers.stream()
+                .flatMap(handler -> senders.keySet().stream()
+                        .filter(type -> type != PrincipalClass.COMPONENT)
+                        .map(type -> DynamicTest.dynamicTest(type + " " + handler, () -> {
+                            Sender sender = senders.get(type);
+                            long before = costs.chargedUnits();
+                            sender.wire()
+                                    .send(oneWayInput(handler, sender.address()).repeat(RESPONSES) + ping())
+                                    .until(reply());
+                            long units = costs.chargedUnits() - before;
+                            assertEquals(
+                                    handler.policy().access().admits(type),
+                                    units >= RESPONSES * handler.policy().cost().units(),
+                                    units + " units were charged");
+                        })));
+    }
+
     private void checkCharge(DeclaredHandler handler, PrincipalClass type) throws IOException {
         Sender sender = senders.get(type);
         RequestCostLimiter costs = site.servers.get(0).core().features().requestCosts();
@@ -179,6 +207,9 @@ final class StanzaAccessMatrixTest {
     private static @Nullable String oneWayInput(DeclaredHandler handler, String from) {
         if (handler instanceof DeclaredHandler.Nonza nonza) {
             return "<" + nonza.name() + " xmlns='" + nonza.namespace() + "'/>";
+        } else if (handler instanceof DeclaredHandler.Responses responses) {
+            return "<iq type='result' id='" + responses.prefix() + "-1' to='" + DOMAIN + "'"
+                    + (from.isEmpty() ? "" : " from='" + from + "'") + "/>";
         } else if (handler instanceof DeclaredHandler.Subscriptions) {
             return "<presence type='subscribe' to='nobody@" + DOMAIN + "'"
                     + (from.isEmpty() ? "" : " from='" + from + "'") + "/>";

@@ -17,6 +17,8 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.budget.AccessRule;
+import org.trestle.cluster.budget.RequestCost;
 import org.trestle.cluster.time.Timers;
 import org.trestle.feature.calls.live.GuestAdmissionStore;
 import org.trestle.feature.federation.Federation;
@@ -223,7 +225,8 @@ final class RoutingAndSessionWiring {
         replicas.store = replicator.replicas();
         router.receiveFrames(replicator::receive);
         requests = new ComponentIqRequester(router, timers);
-        features.iqResponses(ComponentIqRequester.PREFIX, requests::onResponse);
+        features.iqResponses(
+                ComponentIqRequester.PREFIX, AccessRule.COMPONENTS.costing(RequestCost.MEMORY), requests::onResponse);
         context = new EndpointContext(
                 router,
                 dependencies.limits(),

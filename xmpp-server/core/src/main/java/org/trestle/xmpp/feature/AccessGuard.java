@@ -79,6 +79,17 @@ final class AccessGuard {
         return true;
     }
 
+    /** Returns whether the policy admits an IQ response, and charges it. Any peer can send one without being asked. */
+    boolean admitsResponse(HandlerPolicy policy, Iq response) {
+        Jid from = response.from();
+        if (from == null || accessRefusal(policy.access(), response) != null) {
+            return false;
+        }
+        // A client would never repeat its response, and its offline messages would then be delivered twice.
+        Principal sender = services.principalOf(from);
+        return costs.tryCharge(sender, policy.cost()) || sender.type() != PrincipalClass.REMOTE;
+    }
+
     /** Returns a handler that first charges each request to the client's network. */
     PreAuthIqHandler charging(RequestCost cost, PreAuthIqHandler handler) {
         return (domain, request, client) -> costs.tryCharge(Principal.unauthenticated(client.network()), cost)

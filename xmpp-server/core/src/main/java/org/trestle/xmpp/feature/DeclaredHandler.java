@@ -23,6 +23,12 @@ public sealed interface DeclaredHandler {
     /** A listener for the available presence of sessions. The presence has taken effect, so it is never refused. */
     record PresenceListener(String name, HandlerPolicy policy) implements DeclaredHandler {}
 
+    /**
+     * The handler of the responses to the server's own IQ requests whose ID starts with {@code prefix}. A response cannot
+     * be answered, so one that the policy does not admit is dropped.
+     */
+    record Responses(String prefix, HandlerPolicy policy) implements DeclaredHandler {}
+
     /** A service with its own domains, whose usual first label is {@code name}. */
     record Service(String name, HandlerPolicy policy) implements DeclaredHandler {}
 }

@@ -162,9 +162,10 @@ public interface FeatureContext {
 
     /**
      * Registers the handler for IQ responses to the server itself whose ID starts with {@code prefix} and a hyphen. It
-     * runs on the sender's event loop.
+     * runs on the sender's event loop. A response is dropped if the policy does not admit its sender, or if it comes from
+     * another server that has used up its allowance.
      */
-    void iqResponses(String prefix, Consumer<Iq> handler);
+    void iqResponses(String prefix, HandlerPolicy policy, Consumer<Iq> handler);
 
     /**
      * Registers a service that handles its own domains. If several services claim a domain, the first one installed

@@ -395,8 +395,13 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     }
 
     @Override
-    public void iqResponses(String prefix, Consumer<Iq> handler) {
-        answers.put(prefix, handler);
+    public void iqResponses(String prefix, HandlerPolicy policy, Consumer<Iq> handler) {
+        declared.add(new DeclaredHandler.Responses(prefix, policy));
+        answers.put(prefix, response -> {
+            if (guard.admitsResponse(policy, response)) {
+                handler.accept(response);
+            }
+        });
     }
 
     @Override

@@ -84,7 +84,10 @@ public final class OfflineFeature implements Feature {
                 "offline messages", AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE), delivery::available);
         context.route().beforeLogDelivery(delivery::beforeLogDelivery);
         context.storedMessages().offlineCopies(new OfflineArchivedMessageStore(context, store, delivery));
-        context.iqResponses(OfflineDelivery.PING_ID_PREFIX, delivery::answered);
+        context.iqResponses(
+                OfflineDelivery.PING_ID_PREFIX,
+                AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE),
+                delivery::answered);
         closed = false;
         context.untilClosed(() -> closed = true);
         context.untilClosed(store.watch(delivery::check));

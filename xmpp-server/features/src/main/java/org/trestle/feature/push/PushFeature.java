@@ -53,7 +53,8 @@ final class PushFeature implements Feature {
                 IqHandlerScope.ACCOUNT,
                 AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE),
                 requests::disable);
-        context.iqResponses(PushPublisher.ID_PREFIX, publisher::answered);
+        context.iqResponses(
+                PushPublisher.ID_PREFIX, AccessRule.AUTHENTICATED.costing(RequestCost.MEMORY), publisher::answered);
         context.wakeup(triggers);
         context.storedMessages().listen((account, message, offline) -> triggers.stored(account, message));
         context.route().filter((stanza, source) -> {

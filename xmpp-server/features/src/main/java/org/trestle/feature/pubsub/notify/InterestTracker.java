@@ -92,7 +92,7 @@ public final class InterestTracker {
 
     public void install() {
         context.onAvailable("PEP notifications", AccessRule.REGISTERED.costing(RequestCost.STORE), this::onAvailable);
-        context.iqResponses(ID_PREFIX, this::onResult);
+        context.iqResponses(ID_PREFIX, AccessRule.AUTHENTICATED.costing(RequestCost.REPLICATED_WRITE), this::onResult);
         context.route().filter((stanza, source) -> {
             if (source != null
                     && !(source instanceof ClientSession)
