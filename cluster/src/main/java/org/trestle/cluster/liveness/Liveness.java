@@ -371,6 +371,7 @@ public final class Liveness implements AutoCloseable {
         for (NodeId member : members.members()) {
             if (!member.equals(transport.self())
                     && pings.applied(member) < index
+                    && !members.isWitness(member)
                     && (member.equals(owner)
                             ? mayServe(member)
                             : reachable(member, now) && (!slowMembers.isSlow(member) || evenIfSlow.test(member)))) {
@@ -441,6 +442,11 @@ public final class Liveness implements AutoCloseable {
     /** Returns this node's current epoch, which its bus frames carry, or 0 before the first announcement. */
     public long epoch() {
         return ownEpoch;
+    }
+
+    /** Returns the index that a member is known to have applied. */
+    public long appliedBy(NodeId member) {
+        return pings.applied(member);
     }
 
     /** Returns the shortest recent round-trip time to a member, or null if none was measured. */

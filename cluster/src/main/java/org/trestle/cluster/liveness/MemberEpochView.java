@@ -20,6 +20,11 @@ public interface MemberEpochView {
         return true;
     }
 
+    /** Returns whether the member serves no clients, so that nothing needs to wait until it has applied an entry. */
+    default boolean isWitness(NodeId node) {
+        return false;
+    }
+
     /** Returns whether no client is connected to any node. */
     default boolean isIdle() {
         return false;

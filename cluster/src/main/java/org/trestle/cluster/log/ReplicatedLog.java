@@ -67,6 +67,9 @@ public interface ReplicatedLog {
         return on ? transferLeadership() : CompletableFuture.completedFuture(null);
     }
 
+    /** Tells the log where its members are. Until then, it treats them as {@linkplain MemberTopology#FLAT equal}. */
+    default void setTopology(MemberTopology topology) {}
+
     /** Returns the threads that block when the log's disk stalls. */
     default List<Thread> diskThreads() {
         return List.of();

@@ -14,6 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.bus.PeerTransportNodeBus;
 import org.trestle.cluster.bus.UnacknowledgedFrameStore;
 import org.trestle.cluster.liveness.DiskStallHandler;
@@ -90,7 +91,8 @@ final class LocalClusterMember {
         MemberRecord record = new MemberRecord(identity.node(), settings.name(), settings.cluster(), settings.client());
         LeaseTiming lease =
                 settings.lease().equals(LeaseTiming.LAN.lease()) ? LeaseTiming.LAN : LeaseTiming.of(settings.lease());
-        long stateLimit = StateHeapEstimator.stateLimit(Runtime.getRuntime().maxMemory());
+        long stateLimit = StateHeapEstimator.stateLimit(
+                Runtime.getRuntime().maxMemory(), settings.placement().witness());
         announcer = new NodeUpAnnouncer(
                 components.nodes(),
                 components.tables(),
@@ -107,6 +109,14 @@ final class LocalClusterMember {
                 components.timers().on(control),
                 control,
                 components.loop());
+        log.setTopology(new SiteTopology(
+                identity.node(),
+                settings.placement(),
+                components.state(),
+                new Sites(components.tables()),
+                components.standbys(),
+                liveness::roundTrip,
+                liveness::appliedBy));
         diskStalls = new DiskStallHandler(transport.control(), log, liveness, components.timers(), raftSuspended::set);
         leaders = new LeaderTracker(
                 components.timers(), identity.node(), liveness::wasPaused, components.listeners()::elected);

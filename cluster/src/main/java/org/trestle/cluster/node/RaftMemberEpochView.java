@@ -31,6 +31,11 @@ record RaftMemberEpochView(NodeId self, ReplicatedLog log, ClusterState state) i
     }
 
     @Override
+    public boolean isWitness(NodeId node) {
+        return state.placementOf(node).witness();
+    }
+
+    @Override
     public boolean isIdle() {
         return state.isIdle();
     }

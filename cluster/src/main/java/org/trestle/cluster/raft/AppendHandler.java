@@ -130,6 +130,7 @@ final class AppendHandler {
     /**
      * Applies the committed entries, but only up to the last entry that is known to match the leader's log. The
      * leader's commit index can be higher than that, because it may arrive before the entries do.
+     * {@link EarlyCommitNotifier} relies on this.
      */
     private void apply() {
         if (leaderCommitTerm != matchedTerm

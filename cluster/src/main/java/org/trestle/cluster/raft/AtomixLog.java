@@ -6,6 +6,7 @@ import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.cluster.impl.DefaultRaftMember;
 import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.protocol.AppendRequest;
+import io.atomix.protocols.raft.protocol.AppendResponse;
 import io.atomix.protocols.raft.protocol.PollRequest;
 import io.atomix.protocols.raft.storage.system.Configuration;
 import io.atomix.utils.concurrent.Scheduled;
@@ -31,6 +32,7 @@ import org.trestle.cluster.log.DiskFullPeerNotifier;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.log.MemberTopology;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.log.StateMachine;
@@ -49,6 +51,7 @@ final class AtomixLog implements ReplicatedLog {
     private final Set<Consumer<LogStatus>> listeners = new CopyOnWriteArraySet<>();
     private final ExecutorThreads threads = new ExecutorThreads();
     private final AppliedIndex applied = new AppliedIndex();
+    private final TopologyView topology = new TopologyView();
     private final ElectionBackoff backoff;
     private final QuorumContactTracker clock;
     private final DeduplicatingStateMachine replica;
@@ -63,6 +66,9 @@ final class AtomixLog implements ReplicatedLog {
     private final RaftMessageDispatcher handler;
     private final DiskSpaceGuard space;
     private final CommitNotifier commitNotifier;
+    private final AppendPipeline pipeline;
+    private final EarlyCommitNotifier earlyCommits;
+    private final LeaderPreference preference;
     private final LogStatusBuilder view;
     private final CommandBatcher batcher;
     private final RaftClientSession session;
@@ -106,8 +112,9 @@ final class AtomixLog implements ReplicatedLog {
                         status().members().stream().map(LogStatus.Member::id).toList(),
                         () -> options.halt().halt(why)));
         AtomixStateMachineType type = new AtomixStateMachineType(replica);
-        avoidance = new LeadershipAvoidance(settings.tuning().election());
-        raft = RaftContextFactory.context(settings, self, new RaftProtocolAdapter(this::send), type, this::committed);
+        avoidance = new LeadershipAvoidance(settings.tuning().election(), this::isWitness);
+        raft = RaftContextFactory.context(
+                settings, self, new RaftProtocolAdapter(this::send), type, topology, this::committed);
         commitNotifier = new CommitNotifier(raft, control, timers);
         LightweightHeartbeats lightweightHeartbeats = new LightweightHeartbeats(
                 raft, control, timers, link, clock, settings.tuning(), settings.stateMachine()::isIdle);
@@ -124,8 +131,9 @@ final class AtomixLog implements ReplicatedLog {
                         settings.directory().synced(),
                         readers),
                 timers);
-        leadershipTransfer = new LeadershipTransfer(raft, link, clock, timers, avoidance);
-        preVotes = new PreVotePolicy(raft, guards, clock, timers, abandoned, settings.tuning());
+        leadershipTransfer = new LeadershipTransfer(raft, link, clock, timers, avoidance, topology);
+        preference = new LeaderPreference(raft, topology, clock);
+        preVotes = new PreVotePolicy(raft, guards, clock, timers, abandoned, settings.tuning(), this::onStaleCandidate);
         handler = new RaftMessageDispatcher(
                 raft,
                 new RaftMessageDispatcher.Dependencies(
@@ -139,6 +147,8 @@ final class AtomixLog implements ReplicatedLog {
                         space,
                         options.halt(),
                         timers));
+        pipeline = new AppendPipeline(raft, topology, timers);
+        earlyCommits = new EarlyCommitNotifier(raft, topology, commitNotifier, handler::settled);
         view = new LogStatusBuilder(raft, handler, clock, replica, link, leadershipTransfer, timers);
         link.attach(raft, handler::serve);
         loss.attach(raft);
@@ -151,7 +161,9 @@ final class AtomixLog implements ReplicatedLog {
                 commandTimers,
                 raft.getThreadContext(),
                 raft.getServiceManager().executor(),
-                applied);
+                applied,
+                () -> topology.span(raft));
+        replica.onBatch(batcher::applied);
         session = new RaftClientSession(raft, link, appends, type, options.session(), timers, this::begin);
         membership = new MembershipChange(raft, link, timers);
         refusals = settings.transport().onRefused(loss::onRefused);
@@ -180,19 +192,54 @@ final class AtomixLog implements ReplicatedLog {
     }
 
     private <T> CompletableFuture<T> send(MemberId to, Object message, Class<T> answer) {
-        if (message instanceof AppendRequest request && !request.entries().isEmpty()) {
-            // Flush the leader's own log in parallel with the followers' writes, instead of after their responses.
-            raft.getThreadContext().execute(this::flush);
+        if (message instanceof AppendRequest request) {
+            return append(to, request).thenApply(answer::cast);
         }
         return message instanceof PollRequest && avoidance.shouldSuppressPreVote(timers.nanos())
                 ? CompletableFuture.failedFuture(
-                        new IllegalStateException("pre-vote suppressed because this node is draining"))
+                        new IllegalStateException("pre-vote suppressed because this node avoids leadership"))
                 : link.send(to, message, answer);
+    }
+
+    private CompletableFuture<AppendResponse> append(MemberId to, AppendRequest request) {
+        CompletableFuture<AppendResponse> response =
+                pipeline.track(to, request, link.send(to, request, AppendResponse.class));
+        if (request.entries().isEmpty()) {
+            return response;
+        }
+        // Flush the leader's own log in parallel with the followers' writes, instead of after their responses.
+        raft.getThreadContext().execute(this::flush);
+        if (topology.span(raft) == 0) {
+            return response;
+        }
+        // Atomix handles the response in a task of its own, which must have run before the notifier looks.
+        return response.whenComplete((answer, failure) ->
+                raft.getThreadContext().execute(() -> raft.getThreadContext().execute(earlyCommits::update)));
     }
 
     private void flush() {
         if (!closed) {
             raft.getLogWriter().flush();
+            earlyCommits.update();
+        }
+    }
+
+    private boolean isWitness() {
+        return topology.rank(self) == MemberTopology.LeaderRank.WITNESS;
+    }
+
+    /** A witness may be the only survivor with the newest entries. It then leads until another member has them. */
+    private void onStaleCandidate() {
+        long term = raft.getTerm();
+        if (isWitness()) {
+            // A member that has the same entries may already be standing.
+            raft.getThreadContext()
+                    .schedule(Duration.ofNanos(topology.span(raft)).plus(LeaderLossDetector.TURN), () -> {
+                        if (raft.getTerm() == term && clock.leaderSilence(timers.nanos()) == Long.MAX_VALUE) {
+                            avoidance.standNow();
+                            maintenance.election().fire();
+                        }
+                    });
         }
     }
 
@@ -364,6 +411,10 @@ final class AtomixLog implements ReplicatedLog {
             LOG.info("this node was removed from the cluster: node={}", self.id());
             raft.transition(RaftServer.Role.INACTIVE);
         }
+        MemberId preferred = preference.successor(handler.settled(), timers.nanos());
+        if (preferred != null) {
+            leadershipTransfer.beginWhenCaughtUp(preferred);
+        }
         if (raft.getRole() != RaftServer.Role.LEADER) {
             settledReported = false;
             return;
@@ -436,6 +487,11 @@ final class AtomixLog implements ReplicatedLog {
                 .putLong(MemberIds.number(member))
                 .array();
         return batcher.submit(CommandBatch.Kind.RETIRE, id).thenCompose(retired -> membership.remove(member));
+    }
+
+    @Override
+    public void setTopology(MemberTopology current) {
+        topology.set(current);
     }
 
     @Override

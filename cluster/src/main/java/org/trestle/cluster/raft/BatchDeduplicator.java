@@ -8,8 +8,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects duplicate batches. Each node has one batch in flight at a time and numbers its commands in order, so the last
- * number and the last results per node are sufficient. This is part of the replicated state: it is single-threaded and
+ * Detects duplicate batches. Each node numbers its commands, and its batches take effect in order, so the last number
+ * is sufficient. Only the results of the last batch are kept. This is part of the replicated state: it is single-threaded and
  * reads no clock.
  */
 final class BatchDeduplicator {
@@ -26,7 +26,7 @@ final class BatchDeduplicator {
             return null;
         }
         if (batch.session() < seen.session || batch.last() < seen.last) {
-            // The batch is an old duplicate or belongs to an ended session, so no caller awaits its results.
+            // The batch is an old duplicate or belongs to an ended session, and its results are no longer known.
             return NONE;
         }
         return batch.last() == seen.last ? seen.results : null;

@@ -6,6 +6,7 @@ import io.atomix.protocols.raft.storage.log.RaftLog;
 import io.atomix.protocols.raft.storage.log.RaftLogReader;
 import io.atomix.protocols.raft.storage.log.RaftLogWriter;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
+import io.atomix.protocols.raft.storage.snapshot.Snapshot;
 import io.atomix.storage.journal.Indexed;
 import io.atomix.storage.journal.JournalReader;
 import io.atomix.storage.journal.JournalSegment;
@@ -69,6 +70,15 @@ final class CachingRaftLog extends RaftLog {
         return super.isCompactable(index)
                 && !(raft.getRole() == RaftServer.Role.LEADER && sending())
                 && snapshots.isDue(journal.segments().size() - 1);
+    }
+
+    /** Keeps the entries if the snapshot at {@code index} was abandoned. */
+    @Override
+    public void compact(long index) {
+        Snapshot current = raft.getSnapshotStore().getCurrentSnapshot();
+        if (current != null && current.index() >= index) {
+            super.compact(index);
+        }
     }
 
     private boolean sending() {

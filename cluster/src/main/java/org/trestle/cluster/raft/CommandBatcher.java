@@ -1,16 +1,19 @@
 package org.trestle.cluster.raft;
 
+import io.atomix.utils.concurrent.ThreadContext;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.CommandInFlightException;
@@ -18,8 +21,8 @@ import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Batches this node's commands. One batch is in flight at a time, and the commands that queue up meanwhile form the
- * next one. The queue is bounded in bytes. Commands time out only while no batch completes, so a slow cluster delays
+ * Batches this node's commands. One batch is in flight at a time, or several if members are distant. The commands
+ * that queue up meanwhile form the next one. The queue is bounded in bytes. Commands time out only while no batch completes, so a slow cluster delays
  * its callers instead of refusing them.
  *
  * <p>A barrier travels with any batch, because every entry that is sent after it also serves as a barrier.
@@ -29,6 +32,12 @@ final class CommandBatcher {
     static final int BATCH_BYTES = 256 << 10;
     /** Maximum size of one command. */
     static final int COMMAND_BYTES = 512 << 10;
+
+    /** Among distant members, a command waits for at most the duration of a commit divided by this number. */
+    private static final int BATCHES_PER_COMMIT = 8;
+
+    /** The response to a follower takes two round trips, and the first batches are paced as if it took one. */
+    private static final int MAX_BATCHES_IN_FLIGHT = 2 * BATCHES_PER_COMMIT + 1;
 
     private static final int OVERHEAD = 64;
     private static final Duration SWEEP = Duration.ofMillis(100);
@@ -62,23 +71,55 @@ final class CommandBatcher {
         }
     }
 
+    /** A batch that has been handed to the session. */
+    private final class SentBatch implements RaftClientSession.CommitCallback {
+        final long first;
+        final List<PendingCommand> commands;
+        final long sentAt = timers.nanos();
+        volatile byte @Nullable [] results;
+
+        SentBatch(long first, List<PendingCommand> commands) {
+            this.first = first;
+            this.commands = commands;
+        }
+
+        @Override
+        public void committed(long index, byte[] answered) {
+            commitNanos = timers.nanos() - sentAt;
+            if (!isComplete()) {
+                // This node may receive a snapshot instead of the entry. The callers' callbacks may be slow, so they
+                // must not run on the Raft thread.
+                applied.await(index, () -> finish(first, answered), applyingThread);
+            }
+            sendNextBatch();
+        }
+
+        @Override
+        public boolean isComplete() {
+            return results != null;
+        }
+    }
+
     private final Object lock = new Object();
     private final Deque<PendingCommand> queue = new ArrayDeque<>();
     private final Deque<PendingCommand> urgent = new ArrayDeque<>();
-    private final Deque<PendingCommand> sent = new ArrayDeque<>();
+    private final Deque<SentBatch> sent = new ArrayDeque<>();
     private final AtomicLong pending = new AtomicLong();
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private final AtomicInteger openBatchScopes = new AtomicInteger();
     private final long node;
     private final LogTuning tuning;
     private final Timers timers;
-    private final Executor raftThread;
+    private final ThreadContext raftThread;
     private final Executor applyingThread;
     private final AppliedIndex applied;
     private @Nullable RaftClientSession session;
-    private long firstSession;
+    private final LongSupplier spanNanos;
+    private volatile long firstSession;
     private long next = 1;
-    private boolean inFlight;
+    private long lastSentNanos;
+    private long commitNanos;
+    private boolean pacing;
     private boolean sweeping;
 
     /** No command times out before this time. Guarded by the lock. */
@@ -86,13 +127,16 @@ final class CommandBatcher {
 
     private volatile boolean closed;
 
+    /** @param spanNanos supplies the longest round-trip time to a voter, or 0 if all are close */
     CommandBatcher(
             long node,
             LogTuning tuning,
             Timers timers,
-            Executor raftThread,
+            ThreadContext raftThread,
             Executor applyingThread,
-            AppliedIndex applied) {
+            AppliedIndex applied,
+            LongSupplier spanNanos) {
+        this.spanNanos = spanNanos;
         this.node = node;
         this.tuning = tuning;
         this.timers = timers;
@@ -188,7 +232,7 @@ final class CommandBatcher {
             left.addAll(urgent);
             urgent.clear();
             left.addAll(queue);
-            left.addAll(sent);
+            sent.forEach(batch -> left.addAll(batch.commands));
             queue.clear();
             sent.clear();
         }
@@ -208,22 +252,38 @@ final class CommandBatcher {
 
     private void sendNextBatch() {
         RaftClientSession ready = session;
-        if (inFlight || ready == null || closed) {
-            return;
+        while (ready != null && !closed && (ready.outstanding() == 0 || mayPipeline(ready))) {
+            SentBatch batch = nextBatch();
+            if (batch == null) {
+                return;
+            }
+            CommandBatch entry = entryOf(batch.commands);
+            next = entry.last() + 1;
+            lastSentNanos = batch.sentAt;
+            ready.submit(entry.encode(), batch);
         }
-        List<PendingCommand> batch = nextBatch();
-        if (batch.isEmpty()) {
-            return;
+    }
+
+    /**
+     * Returns whether another batch may follow those in flight now, and otherwise arranges to be asked again. The batches
+     * are spread over the duration of a commit, so they grow when the cluster is busy.
+     */
+    private boolean mayPipeline(RaftClientSession ready) {
+        long span = spanNanos.getAsLong();
+        if (span == 0 || pacing || ready.outstanding() >= MAX_BATCHES_IN_FLIGHT) {
+            return false;
         }
-        inFlight = true;
-        CommandBatch entry = entryOf(batch);
-        next = entry.last() + 1;
-        ready.submit(entry.encode(), (index, results) -> {
-            inFlight = false;
-            // The callers' callbacks may be slow, so they must not run on the Raft thread.
-            applied.await(index, () -> complete(batch, results), applyingThread);
-            sendNextBatch();
-        });
+        long interval = Math.min(span, Math.max(span, commitNanos) / BATCHES_PER_COMMIT);
+        long waitMillis =
+                Duration.ofNanos(lastSentNanos + interval - timers.nanos()).toMillis();
+        if (waitMillis > 0) {
+            pacing = true;
+            raftThread.schedule(Duration.ofMillis(waitMillis), () -> {
+                pacing = false;
+                sendNextBatch();
+            });
+        }
+        return waitMillis <= 0;
     }
 
     private CommandBatch entryOf(List<PendingCommand> batch) {
@@ -238,7 +298,7 @@ final class CommandBatcher {
         return new CommandBatch(node, firstSession, next, kind, commands.isEmpty() ? List.of(new byte[0]) : commands);
     }
 
-    private List<PendingCommand> nextBatch() {
+    private @Nullable SentBatch nextBatch() {
         List<PendingCommand> batch = new ArrayList<>();
         synchronized (lock) {
             long bytes = 0;
@@ -254,18 +314,42 @@ final class CommandBatcher {
                 bytes += head.cost();
                 batch.add(source.remove());
             }
-            sent.addAll(batch);
+            if (batch.isEmpty()) {
+                return null;
+            }
+            sent.add(new SentBatch(next, batch));
+            return sent.getLast();
         }
-        return batch;
+    }
+
+    /**
+     * Completes the commands of a batch that this node has submitted. That saves waiting for the leader's response, which
+     * has the same results. Runs on the apply thread.
+     */
+    void applied(CommandBatch batch, byte[] results) {
+        if (batch.node() == node && batch.session() == firstSession) {
+            finish(batch.first(), results);
+        }
+    }
+
+    /** Records the results of a batch, and completes the batches in the order in which they were sent. */
+    private void finish(long first, byte[] results) {
+        List<SentBatch> ready = new ArrayList<>();
+        synchronized (lock) {
+            for (SentBatch batch : sent) {
+                if (batch.first == first && !batch.isComplete()) {
+                    batch.results = results;
+                    progressDeadline = timers.nanos() + tuning.submit().toNanos();
+                }
+            }
+            while (!sent.isEmpty() && sent.element().isComplete()) {
+                ready.add(sent.remove());
+            }
+        }
+        ready.forEach(batch -> complete(batch.commands, Objects.requireNonNull(batch.results)));
     }
 
     private void complete(List<PendingCommand> batch, byte[] encoded) {
-        synchronized (lock) {
-            for (int i = 0; i < batch.size(); i++) {
-                sent.poll();
-            }
-            progressDeadline = timers.nanos() + tuning.submit().toNanos();
-        }
         Iterator<byte[]> results = CommandBatch.decodeResults(encoded).iterator();
         for (PendingCommand waiting : batch) {
             pending.addAndGet(-waiting.cost());
@@ -273,7 +357,15 @@ final class CommandBatcher {
                 waiting.awaited().complete(new byte[0]);
                 continue;
             }
-            byte[] outcome = results.hasNext() ? results.next() : new byte[0];
+            if (!results.hasNext()) {
+                // The state keeps the results of only the latest batch, and a snapshot has replaced this one's entry.
+                waiting.awaited()
+                        .completeExceptionally(
+                                new ClusterUnavailableException(
+                                        "this node was cut off for too long to learn the result; the command may have taken effect or not"));
+                continue;
+            }
+            byte[] outcome = results.next();
             if (CommandResultCodec.isFailed(outcome)) {
                 waiting.awaited()
                         .completeExceptionally(new IllegalStateException(
@@ -308,10 +400,12 @@ final class CommandBatcher {
             while (!urgent.isEmpty() && hasExpired(urgent.element(), now)) {
                 unsent.add(urgent.remove());
             }
-            for (PendingCommand waiting : sent) {
-                if (waiting.lateResult == null && hasExpired(waiting, now)) {
-                    waiting.lateResult = new CompletableFuture<>();
-                    unknown.add(waiting);
+            for (SentBatch batch : sent) {
+                for (PendingCommand waiting : batch.commands) {
+                    if (waiting.lateResult == null && hasExpired(waiting, now)) {
+                        waiting.lateResult = new CompletableFuture<>();
+                        unknown.add(waiting);
+                    }
                 }
             }
             sweeping = !queue.isEmpty() || !urgent.isEmpty() || !sent.isEmpty();

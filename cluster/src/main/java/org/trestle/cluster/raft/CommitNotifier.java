@@ -93,9 +93,13 @@ final class CommitNotifier {
             boolean responseFollows =
                     unanswered.getOrDefault(member.memberId(), Long.MAX_VALUE) <= raft.getCommitIndex();
             if (!node.equals(transport.self()) && !responseFollows) {
-                ByteBuf message = Unpooled.buffer(2 * Long.BYTES);
-                transport.send(node, SUBJECT, message.writeLong(raft.getTerm()).writeLong(raft.getCommitIndex()));
+                send(node, raft.getCommitIndex());
             }
         }
+    }
+
+    void send(NodeId follower, long commit) {
+        ByteBuf message = Unpooled.buffer(2 * Long.BYTES);
+        transport.send(follower, SUBJECT, message.writeLong(raft.getTerm()).writeLong(commit));
     }
 }

@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +47,10 @@ final class DeduplicatingStateMachine {
     private volatile Set<Long> retired = Set.of();
     private volatile long position;
     private long raftIndex;
+    private long capturedPosition;
+
+    /** Receives each batch that takes effect, with its results. */
+    private volatile BiConsumer<CommandBatch, byte[]> batchListener = (batch, results) -> {};
 
     DeduplicatingStateMachine(StateMachine stateMachine, AppliedIndex applied, ProcessHalter halt, Runnable changed) {
         this.stateMachine = stateMachine;
@@ -69,9 +74,19 @@ final class DeduplicatingStateMachine {
         return stateMachine.allowsSnapshot();
     }
 
+    void onBatch(BiConsumer<CommandBatch, byte[]> listener) {
+        batchListener = listener;
+    }
+
+    /** Returns the number of the last command in the latest snapshot that this node has begun. */
+    long capturedPosition() {
+        return capturedPosition;
+    }
+
     byte[] apply(long index, byte[] entry) {
         CommandBatch batch = CommandBatch.decode(entry);
         byte[] results = dedup.duplicateResults(batch);
+        boolean isNew = results == null;
         if (results == null) {
             results = switch (batch.kind()) {
                 case COMMANDS -> commands(batch);
@@ -83,6 +98,9 @@ final class DeduplicatingStateMachine {
         raftIndex = index;
         applied.advance(index);
         changed.run();
+        if (isNew) {
+            batchListener.accept(batch, results);
+        }
         return results;
     }
 
@@ -134,6 +152,7 @@ final class DeduplicatingStateMachine {
      */
     void capture() {
         try {
+            capturedPosition = position;
             CAPTURED.set(image());
         } catch (IOException | RuntimeException failure) {
             throw haltOnWriteFailure(failure);

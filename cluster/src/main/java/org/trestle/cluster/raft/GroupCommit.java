@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * single task, which makes Atomix put them into the same round. Runs on the Raft thread.
  *
  * <p>While several nodes are submitting batches, a round starts {@link #MAX_INTERVAL} after the previous one, or after
- * only {@link #MIN_INTERVAL} if a batch from each of those nodes is already waiting. A node has only one batch in
- * flight, so the commands that it submits meanwhile collect in its next batch. There is no delay if the cluster is
+ * only {@link #MIN_INTERVAL} if a batch from each of those nodes is already waiting. The commands that a node submits
+ * meanwhile collect in its next batch. There is no delay if the cluster is
  * nearly idle or one node submits all commands.
  */
 final class GroupCommit {

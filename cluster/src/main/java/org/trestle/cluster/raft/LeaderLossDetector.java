@@ -19,7 +19,7 @@ import org.trestle.cluster.time.Timers;
  * they do not split the vote. Thread-safe.
  */
 final class LeaderLossDetector {
-    private static final Duration TURN = Duration.ofMillis(60);
+    static final Duration TURN = Duration.ofMillis(60);
     /**
      * The maximum number of times that a follower checks again whether the leader is gone. Another check is needed if
      * the leader refused a connection but was still heard from recently.

@@ -1,9 +1,10 @@
 package org.trestle.cluster.raft;
 
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 
 /**
- * Keeps a node that is about to stop from leading unless no other node can. The node suppresses its own candidacy at
+ * Keeps a witness, or a node that is about to stop, from leading unless no other node can. The node suppresses its own candidacy at
  * the start of an election, and transfers leadership if it is elected anyway. Runs on the Raft thread, except for
  * {@link #set}, which is thread-safe.
  */
@@ -16,16 +17,21 @@ final class LeadershipAvoidance {
      */
     private static final long TRANSFER_RETRY_NANOS = Duration.ofSeconds(10).toNanos();
 
+    private static final long WITNESS_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
+
+    private final BooleanSupplier witness;
     private final long abstainNanos;
     private volatile boolean on;
     private long began;
     private long last;
     private boolean asked;
+    private boolean needed;
     private boolean transferred;
     private long transferredAt;
 
     /** Creates the policy for a node whose election timeout is {@code election}. */
-    LeadershipAvoidance(Duration election) {
+    LeadershipAvoidance(Duration election, BooleanSupplier witness) {
+        this.witness = witness;
         this.abstainNanos = election.multipliedBy(4).toNanos();
     }
 
@@ -34,12 +40,18 @@ final class LeadershipAvoidance {
     }
 
     boolean isOn() {
-        return on;
+        return on || witness.getAsBoolean();
     }
 
     /** Notes that a leader was elected, so the next pre-vote belongs to a new election. */
     void elected() {
         asked = false;
+        needed = false;
+    }
+
+    /** Lets this node stand in the current election at once, because a candidate lacks entries that it has. */
+    void standNow() {
+        needed = true;
     }
 
     /** Returns whether to suppress a pre-vote request, so that another node can win the election. */
@@ -49,12 +61,13 @@ final class LeadershipAvoidance {
         }
         asked = true;
         last = now;
-        return on && now - began < abstainNanos;
+        return isOn() && !needed && now - began < abstainNanos;
     }
 
     /** Returns whether this node, which is the leader, should transfer leadership now. */
     boolean shouldTransfer(long now) {
-        if (!on || (transferred && now - transferredAt < TRANSFER_RETRY_NANOS)) {
+        long retryNanos = witness.getAsBoolean() ? WITNESS_RETRY_NANOS : TRANSFER_RETRY_NANOS;
+        if (!isOn() || (transferred && now - transferredAt < retryNanos)) {
             return false;
         }
         transferred = true;

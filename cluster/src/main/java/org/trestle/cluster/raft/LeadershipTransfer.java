@@ -11,9 +11,11 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.log.MemberTopology.LeaderRank;
 import org.trestle.cluster.time.Timers;
 
 /**
@@ -28,7 +30,7 @@ final class LeadershipTransfer {
     static final String RELEASE = "release";
     /** Message from the leader to its successor: start an election now. */
     static final String START_ELECTION = "stand";
-    /** The response of a node that declines to become the next leader because it is about to stop. */
+    /** The response of a node that declines to become the next leader because it is a witness or is about to stop. */
     static final String DECLINED = "aside";
 
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
@@ -39,14 +41,20 @@ final class LeadershipTransfer {
     private final QuorumContactTracker clock;
     private final Timers timers;
     private volatile long transferredTerm;
+    private static final Duration CATCH_UP_CHECK = Duration.ofMillis(2);
+
     private final LeadershipAvoidance avoidance;
+    private final TopologyView topology;
+    private boolean waitingForSuccessor;
 
     LeadershipTransfer(
             RaftContext raft,
             RaftMessageSender link,
             QuorumContactTracker clock,
             Timers timers,
-            LeadershipAvoidance avoidance) {
+            LeadershipAvoidance avoidance,
+            TopologyView topology) {
+        this.topology = topology;
         this.raft = raft;
         this.link = link;
         this.clock = clock;
@@ -63,6 +71,35 @@ final class LeadershipTransfer {
         CompletableFuture<Void> done = new CompletableFuture<>();
         raft.getThreadContext().execute(() -> transfer(done));
         return done;
+    }
+
+    /**
+     * Transfers leadership once {@code successor} has the whole log, and keeps it if that takes longer than an election
+     * timeout. The leader accepts no commands meanwhile.
+     */
+    void beginWhenCaughtUp(MemberId successor) {
+        awaitCatchUp(
+                successor,
+                raft.getTerm(),
+                timers.nanos() + raft.getElectionTimeout().toNanos());
+    }
+
+    boolean isWaitingForSuccessor() {
+        return waitingForSuccessor;
+    }
+
+    private void awaitCatchUp(MemberId successor, long term, long deadline) {
+        RaftMemberContext member = raft.getCluster().getMemberState(successor);
+        waitingForSuccessor = false;
+        if (member == null || raft.getTerm() != term || timers.nanos() - deadline > 0) {
+            return;
+        }
+        if (member.getMatchIndex() >= raft.getLogWriter().getLastIndex()) {
+            transfer(new CompletableFuture<>());
+        } else {
+            waitingForSuccessor = true;
+            raft.getThreadContext().schedule(CATCH_UP_CHECK, () -> awaitCatchUp(successor, term, deadline));
+        }
     }
 
     private void transfer(CompletableFuture<Void> done) {
@@ -107,15 +144,28 @@ final class LeadershipTransfer {
         done.complete(null);
     }
 
-    /** Returns the other voters, ordered by descending match index. */
+    /** Returns the other voters by descending match index, and then by rank. Witnesses come last. */
     private List<MemberId> voters() {
+        Function<RaftMemberContext, LeaderRank> rank =
+                voter -> topology.rank(voter.getMember().memberId());
         return raft
                 .getCluster()
-                .getActiveMemberStates(Comparator.comparingLong(RaftMemberContext::getMatchIndex)
-                        .reversed())
+                .getActiveMemberStates(
+                        Comparator.comparing((RaftMemberContext voter) -> rank.apply(voter) == LeaderRank.WITNESS)
+                                .thenComparingLong(voter -> -voter.getMatchIndex())
+                                .thenComparing(rank))
                 .stream()
                 .map(voter -> voter.getMember().memberId())
                 .toList();
+    }
+
+    /** Announces the transfer to a voter. Does not wait for one that has stopped answering, such as in a failed site. */
+    private CompletableFuture<?> announceTo(MemberId voter) {
+        CompletableFuture<?> answered = link.request(voter, RELEASE).exceptionally(failure -> null);
+        RaftMemberContext member = raft.getCluster().getMemberState(voter);
+        return member != null && member.getMatchIndex() > 0 && member.getFailureCount() == 0
+                ? answered
+                : CompletableFuture.completedFuture(null);
     }
 
     private void release(CompletableFuture<Void> done) {
@@ -126,10 +176,8 @@ final class LeadershipTransfer {
             return;
         }
         clock.giveUpLeader();
-        CompletableFuture<?>[] notified = voters.stream()
-                .skip(1)
-                .map(voter -> link.request(voter, RELEASE).exceptionally(failure -> null))
-                .toArray(CompletableFuture[]::new);
+        CompletableFuture<?>[] notified =
+                voters.stream().skip(1).map(this::announceTo).toArray(CompletableFuture[]::new);
         CompletableFuture.allOf(notified).thenAccept(all -> askSuccessor(voters, 0, done));
     }
 

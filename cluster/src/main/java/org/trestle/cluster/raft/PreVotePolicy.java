@@ -36,6 +36,7 @@ final class PreVotePolicy {
     private final Duration overdueAfter;
 
     private final Predicate<MemberId> abandoned;
+    private final Runnable staleCandidate;
 
     /**
      * The time until which this node gives its own candidacy precedence. Until then it does not grant pre-votes to
@@ -43,13 +44,16 @@ final class PreVotePolicy {
      */
     private long candidacyUntil;
 
+    /** @param staleCandidate runs when the leader is gone and a candidate lacks entries that this node has */
     PreVotePolicy(
             RaftContext raft,
             RaftSafetyGuards guards,
             QuorumContactTracker clock,
             Timers timers,
             Predicate<MemberId> abandoned,
-            LogTuning tuning) {
+            LogTuning tuning,
+            Runnable staleCandidate) {
+        this.staleCandidate = staleCandidate;
         this.raft = raft;
         this.guards = guards;
         this.clock = clock;
@@ -135,6 +139,13 @@ final class PreVotePolicy {
         // Treat the current leader as lost from now on. Otherwise this node could grant the pre-vote and then refuse
         // the candidate's actual vote request.
         clock.giveUpLeader();
+        Indexed<RaftLogEntry> last = raft.getLogWriter().getLastEntry();
+        if (last != null
+                && (request.lastLogTerm() == last.entry().term()
+                        ? request.lastLogIndex() < last.index()
+                        : request.lastLogTerm() < last.entry().term())) {
+            staleCandidate.run();
+        }
         return raft.getRaftRole().onPoll(request);
     }
 

@@ -17,7 +17,11 @@ import io.atomix.protocols.raft.protocol.OpenSessionRequest;
 import io.atomix.protocols.raft.protocol.OpenSessionResponse;
 import io.atomix.protocols.raft.protocol.RaftResponse;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,8 +29,8 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.time.Timers;
 
 /**
- * This node's Raft client session. It sends one batch of commands at a time to the current leader, retries until the
- * batch is committed, and sends keep-alives. It replaces Atomix's own client, which waits seconds instead of
+ * This node's Raft client session. It sends batches of commands to the current leader in order, retries until they
+ * are committed, and sends keep-alives. It replaces Atomix's own client, which waits seconds instead of
  * milliseconds between attempts. Runs on the Raft thread.
  */
 final class RaftClientSession {
@@ -56,14 +60,40 @@ final class RaftClientSession {
     private long acknowledged;
     private long attempt;
     private int refusals;
-    private byte @Nullable [] batch;
-    private @Nullable CommitCallback answer;
+    private final Deque<Batch> outstanding = new ArrayDeque<>();
+
+    /** Whether every outstanding batch is on its way. After a failure, only the oldest one is sent until it commits. */
+    private boolean streaming;
+
     private boolean closed;
 
-    /** Receives the Raft log index and the results of a batch. */
-    @FunctionalInterface
+    /** Receives the outcome of a batch. */
     interface CommitCallback {
+        /** Receives the Raft log index and the results. Batches are reported in order. */
         void committed(long index, byte[] results);
+
+        /** Returns whether this node has applied the batch and has its results, so that it needs no response. */
+        boolean isComplete();
+    }
+
+    private static final class Batch {
+        final byte[] bytes;
+        final CommitCallback callback;
+        long sequence;
+        long index;
+        byte @Nullable [] results;
+
+        /** Whether an earlier session may have committed it. The current one must still see its sequence number. */
+        boolean renumbered;
+
+        Batch(byte[] bytes, CommitCallback callback) {
+            this.bytes = bytes;
+            this.callback = callback;
+        }
+
+        boolean isDone() {
+            return results != null || (!renumbered && callback.isComplete());
+        }
     }
 
     /** @param firstOpened receives the cluster-wide unique number of this node's first session */
@@ -93,32 +123,55 @@ final class RaftClientSession {
         closed = true;
     }
 
+    /** Returns the number of batches whose outcome has not been reported. */
+    int outstanding() {
+        return outstanding.size();
+    }
+
     void submit(byte[] bytes, CommitCallback whenCommitted) {
-        batch = bytes;
-        answer = whenCommitted;
-        sequence++;
-        attempt();
+        Batch batch = new Batch(bytes, whenCommitted);
+        batch.sequence = ++sequence;
+        outstanding.add(batch);
+        RaftMember leader = raft.getLeader();
+        if (outstanding.size() == 1) {
+            attempt(true);
+        } else if (streaming && leader != null) {
+            command(attempt, leader.memberId(), batch);
+        } else {
+            streaming = false;
+        }
     }
 
     /** Resends the request in flight immediately, because the leader may have changed. */
     void leaderChanged() {
-        if (batch != null || session == 0) {
+        if (!outstanding.isEmpty() || session == 0) {
             attempt();
         }
     }
 
     private void attempt() {
+        attempt(outstanding.size() <= 1);
+    }
+
+    /** Sends the oldest outstanding batch, and with {@code all} also the others. */
+    private void attempt(boolean all) {
         if (closed) {
             return;
         }
         long number = ++attempt;
+        streaming = false;
         RaftMember leader = raft.getLeader();
         if (leader == null) {
             retry(number);
         } else if (session == 0) {
             open(number, leader.memberId());
-        } else if (batch != null) {
-            command(number, leader.memberId(), batch);
+        } else if (!outstanding.isEmpty() && outstanding.element().isDone()) {
+            report();
+        } else {
+            streaming = all;
+            outstanding.stream()
+                    .limit(all ? outstanding.size() : 1)
+                    .forEach(batch -> command(number, leader.memberId(), batch));
         }
     }
 
@@ -161,7 +214,12 @@ final class RaftClientSession {
 
     private void opened(long number) {
         session = number;
-        sequence = batch == null ? 0 : 1;
+        sequence = 0;
+        for (Batch batch : outstanding) {
+            batch.sequence = ++sequence;
+            batch.results = null;
+            batch.renumbered = true;
+        }
         completed = 0;
         refusals = 0;
         if (!everOpened) {
@@ -171,46 +229,65 @@ final class RaftClientSession {
         attempt();
     }
 
-    private void command(long number, MemberId leader, byte[] bytes) {
+    private void command(long number, MemberId leader, Batch batch) {
         CommandRequest request = CommandRequest.builder()
                 .withSession(session)
-                .withSequence(sequence)
-                .withOperation(new PrimitiveOperation(APPLY_BATCH, bytes))
+                .withSequence(batch.sequence)
+                .withOperation(new PrimitiveOperation(APPLY_BATCH, batch.bytes))
                 .build();
-        link.request(leader, request)
+        link.request(leader, request, batch.equals(outstanding.peek()) ? 0 : BatchSequenceGuard.PIPELINED)
                 .whenCompleteAsync(
                         (envelope, error) -> {
-                            if (error == null && envelope.message() instanceof CommandResponse response) {
-                                answered(number, request, envelope, response);
-                            } else if (number == attempt) {
-                                retry(number);
+                            if (!closed && request.session() == session && batch.sequence > completed) {
+                                answered(number, batch, error == null ? envelope : null);
                             }
                         },
                         raft.getThreadContext());
     }
 
-    private void answered(long number, CommandRequest request, RaftCodec.Envelope envelope, CommandResponse response) {
-        if (request.session() != session || request.sequenceNumber() != sequence || batch == null) {
-            return;
-        }
-        byte[] result = response.result();
-        if (response.status() == RaftResponse.Status.OK && result != null) {
+    /** Handles the response to a batch, which is null if the request has failed. */
+    private void answered(long number, Batch batch, RaftCodec.@Nullable Envelope envelope) {
+        CommandResponse response =
+                envelope != null && envelope.message() instanceof CommandResponse known ? known : null;
+        if (envelope != null
+                && response != null
+                && response.status() == RaftResponse.Status.OK
+                && response.result() != null) {
             appends.advance(envelope.first(), Math.max(response.index(), envelope.second()));
-            CommitCallback waiting = answer;
-            batch = null;
-            answer = null;
-            completed = sequence;
-            refusals = 0;
-            attempt++;
-            if (completed - acknowledged >= MAX_RETAINED_RESULTS) {
-                sendKeepAlive();
-            }
-            if (waiting != null) {
-                waiting.committed(response.index(), result);
+            batch.index = response.index();
+            batch.results = response.result();
+            if (batch.equals(outstanding.peek())) {
+                report();
             }
         } else if (number == attempt) {
-            refused(number, response);
+            streaming = false;
+            // A later batch is sent again when the oldest one has been committed.
+            if (batch.equals(outstanding.peek())) {
+                if (response == null) {
+                    retry(number);
+                } else {
+                    refused(number, response);
+                }
+            }
         }
+    }
+
+    /** Reports the oldest batches whose outcome is known, and sends the others again if a request has failed. */
+    private void report() {
+        List<Batch> done = new ArrayList<>();
+        while (!outstanding.isEmpty() && outstanding.element().isDone()) {
+            done.add(outstanding.remove());
+        }
+        completed = done.get(done.size() - 1).sequence;
+        refusals = 0;
+        if (!streaming || outstanding.isEmpty()) {
+            attempt(true);
+        }
+        if (completed - acknowledged >= MAX_RETAINED_RESULTS) {
+            sendKeepAlive();
+        }
+        done.forEach(
+                batch -> batch.callback.committed(batch.index, batch.results == null ? new byte[0] : batch.results));
     }
 
     private void refused(long number, CommandResponse response) {

@@ -44,6 +44,7 @@ final class RaftContextFactory {
             MemberId self,
             RaftServerProtocol net,
             AtomixStateMachineType type,
+            TopologyView topology,
             Runnable committed)
             throws LogException {
         Path path = settings.directory().path();
@@ -59,7 +60,7 @@ final class RaftContextFactory {
                     .withDynamicCompaction(false)
                     .withFreeDiskBuffer(0.001)
                     .build();
-            SnapshotFiles snapshots = new SnapshotFiles(storage, type.machine());
+            SnapshotFiles snapshots = new SnapshotFiles(storage, type.machine(), topology);
             ThreadContextFactory sessions =
                     ThreadModel.SHARED_THREAD_POOL.factory("raft-sessions-" + self.id() + "-%d", 1, LOG);
             RaftContext context =

@@ -46,6 +46,7 @@ final class RaftMessageDispatcher {
     private final RaftContext raft;
     private final Dependencies dependencies;
     private final GroupCommit groupCommit;
+    private final BatchSequenceGuard sequences = new BatchSequenceGuard();
     private volatile long settledAt = Long.MAX_VALUE;
 
     /** The objects that {@link RaftMessageDispatcher} needs to handle messages. */
@@ -174,6 +175,8 @@ final class RaftMessageDispatcher {
             return raft.getRaftRole().onConfigure(request);
         } else if (message instanceof String controlMessage) {
             return controlMessage(from, controlMessage, envelope.first());
+        } else if (message instanceof CommandRequest request) {
+            return command(from, request, envelope.first() == BatchSequenceGuard.PIPELINED);
         }
         return member(message);
     }
@@ -244,17 +247,24 @@ final class RaftMessageDispatcher {
         return raft.getRaftRole().onLeave(request);
     }
 
+    private boolean acceptsClients() {
+        return raft.getState() == RaftContext.State.READY && settled();
+    }
+
+    private CompletableFuture<CommandResponse> command(MemberId from, CommandRequest request, boolean pipelined) {
+        dependencies.space.check();
+        return acceptsClients()
+                        && !dependencies.leadershipTransfer.isWaitingForSuccessor()
+                        && sequences.accept(raft.getTerm(), from, request, pipelined)
+                ? raft.getRaftRole().onCommand(request)
+                : CompletableFuture.completedFuture(CommandResponse.builder()
+                        .withStatus(RaftResponse.Status.ERROR)
+                        .withError(RaftError.Type.ILLEGAL_MEMBER_STATE)
+                        .build());
+    }
+
     private CompletableFuture<?> client(Object message) {
-        boolean ready = raft.getState() == RaftContext.State.READY && settled();
-        if (message instanceof CommandRequest request) {
-            dependencies.space.check();
-            return ready
-                    ? raft.getRaftRole().onCommand(request)
-                    : CompletableFuture.completedFuture(CommandResponse.builder()
-                            .withStatus(RaftResponse.Status.ERROR)
-                            .withError(RaftError.Type.ILLEGAL_MEMBER_STATE)
-                            .build());
-        } else if (!ready) {
+        if (!acceptsClients()) {
             return CompletableFuture.failedFuture(new IllegalStateException("this node is not the leader"));
         } else if (message instanceof OpenSessionRequest request) {
             return raft.getRaftRole().onOpenSession(request);

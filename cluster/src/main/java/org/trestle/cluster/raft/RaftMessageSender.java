@@ -128,12 +128,16 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
      * latest.
      */
     CompletableFuture<RaftCodec.Envelope> request(MemberId to, Object message) {
+        return request(to, message, note(to, message));
+    }
+
+    /** Like {@link #request(MemberId, Object)}, with a number for the recipient in the envelope. */
+    CompletableFuture<RaftCodec.Envelope> request(MemberId to, Object message, long note) {
         BiFunction<MemberId, RaftCodec.Envelope, CompletableFuture<RaftCodec.Envelope>> handler = local;
         if (closed || handler == null) {
             return CompletableFuture.failedFuture(
                     new PeerException(PeerException.Kind.UNREACHABLE, "this log is closed"));
         }
-        long note = note(to, message);
         if (to.id().equals(transport.self().value())) {
             return within(timeout(message), handler.apply(to, new RaftCodec.Envelope(message, note, 0)));
         }

@@ -10,6 +10,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -19,19 +20,24 @@ import org.trestle.cluster.log.StateMachine;
 final class SnapshotFiles extends SnapshotStore {
     private static final String UNFINISHED = ".part";
 
+    /** The log grows to at most this size while other members may need it, and to at most the free disk space. */
+    private static final long MAX_RETAINED_LOG_BYTES = 1L << 30;
+
     private final AtomicLong receivedBytes = new AtomicLong();
     private final RaftStorage storage;
     private final DeduplicatingStateMachine replica;
+    private final TopologyView topology;
 
     /** A task that writes to disk. */
     interface WriteTask {
         void run() throws IOException;
     }
 
-    SnapshotFiles(RaftStorage storage, DeduplicatingStateMachine replica) {
+    SnapshotFiles(RaftStorage storage, DeduplicatingStateMachine replica, TopologyView topology) {
         super(storage);
         this.storage = storage;
         this.replica = replica;
+        this.topology = topology;
         File[] unfinished = storage.directory().listFiles((folder, name) -> name.endsWith(UNFINISHED));
         for (File file : unfinished == null ? new File[0] : unfinished) {
             if (!file.delete()) {
@@ -56,6 +62,18 @@ final class SnapshotFiles extends SnapshotStore {
     boolean has(long index) {
         Snapshot newest = getCurrentSnapshot();
         return newest != null && newest.index() >= index;
+    }
+
+    /** Returns whether the snapshot that this node has taken may replace the log. Runs on the apply thread. */
+    boolean mayReplaceLog() {
+        if (topology.mayDiscard(replica.capturedPosition())) {
+            return true;
+        }
+        File[] segments = storage.directory().listFiles((folder, name) -> name.endsWith(".log"));
+        long bytes = segments == null
+                ? 0
+                : Arrays.stream(segments).mapToLong(File::length).sum();
+        return bytes >= Math.min(MAX_RETAINED_LOG_BYTES, storage.directory().getUsableSpace());
     }
 
     /** Returns the total snapshot bytes received from other nodes, which shows whether a transfer makes progress. */

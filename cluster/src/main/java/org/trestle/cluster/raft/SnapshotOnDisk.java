@@ -51,6 +51,7 @@ final class SnapshotOnDisk extends Snapshot {
     private StateMachine.@Nullable Image state;
     private volatile CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
     private long unflushed;
+    private boolean isLocal;
 
     /** Writes to {@code file}, which is renamed to {@code finalFile} on completion. */
     SnapshotOnDisk(SnapshotFiles files, SnapshotDescriptor descriptor, Path file, Path finalFile) {
@@ -115,6 +116,7 @@ final class SnapshotOnDisk extends Snapshot {
     public Snapshot persist() {
         StateMachine.Image image = state;
         state = null;
+        isLocal = image != null;
         if (image == null) {
             try {
                 finish();
@@ -147,11 +149,17 @@ final class SnapshotOnDisk extends Snapshot {
 
     /**
      * Marks the snapshot as complete and flushes it to disk. Atomix calls this method ten seconds after
-     * {@link #persist}, and deletes the log entries that the snapshot covers immediately afterwards.
+     * {@link #persist}, and deletes the log entries that the snapshot covers immediately afterwards. A local snapshot is
+     * abandoned instead if other members may still need those entries.
      */
     @Override
     public Snapshot complete() {
         written.join();
+        if (isLocal && !files.mayReplaceLog()) {
+            close();
+            delete();
+            return this;
+        }
         try {
             channel.write(ByteBuffer.wrap(new byte[] {1}), LOCKED_AT);
             channel.force(true);

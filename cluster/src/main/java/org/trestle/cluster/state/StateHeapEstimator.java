@@ -33,6 +33,11 @@ public final class StateHeapEstimator {
                 StateLimits.ROWS_BYTES, Math.max(MIN_STATE_BYTES, new HeapPlan(heap).bytes(LimitedResource.STATE)));
     }
 
+    /** Like {@link #stateLimit(long)}. A witness has no clients, so it keeps only half as much for its base usage. */
+    public static long stateLimit(long heap, boolean witness) {
+        return stateLimit(witness ? heap + BASE_HEAP_BYTES / 2 : heap);
+    }
+
     /** Returns the size of the largest state that a node with this heap can load. */
     static long loadable(long heap) {
         return Math.max(MIN_STATE_BYTES, (heap - BASE_HEAP_BYTES / 2) / 10 * 8);

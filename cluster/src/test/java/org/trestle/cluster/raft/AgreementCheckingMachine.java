@@ -17,6 +17,9 @@ final class AgreementCheckingMachine implements StateMachine {
     private final BooleanSupplier atRest;
     final RecordingMachine tally = new RecordingMachine();
 
+    /** The number of snapshots that this machine has loaded. */
+    int restores;
+
     /** @param atRest what {@link #isIdle} answers */
     AgreementCheckingMachine(Map<Long, Long> common, BooleanSupplier atRest) {
         this.common = common;
@@ -53,6 +56,7 @@ final class AgreementCheckingMachine implements StateMachine {
 
     @Override
     public void restore(long index, DataInput in) throws IOException {
+        restores++;
         tally.restore(index, in);
         check();
     }

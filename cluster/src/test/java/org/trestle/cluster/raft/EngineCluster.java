@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.log.MemberTopology;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.sim.SimNetwork;
@@ -74,6 +75,9 @@ final class EngineCluster {
     /** Multiplies the sizes of segments and entries for the nodes that start afterwards. */
     int sizeFactor = 1;
 
+    /** Applies to the nodes that start afterwards. */
+    MemberTopology topology = MemberTopology.FLAT;
+
     EngineCluster(Path root, LogTuning tuning, long seed) {
         this.root = root;
         this.tuning = tuning;
@@ -104,6 +108,7 @@ final class EngineCluster {
         CompletionStage<ReplicatedLog> opened =
                 engine.open(node.id, directory(node), start, transport, ledger, tuning, process);
         node.log = (AtomixLog) await("the start of " + node, opened, Duration.ofSeconds(30));
+        node.log().setTopology(topology);
         return node;
     }
 

@@ -1,16 +1,20 @@
 package org.trestle.cluster.raft;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.log.MemberTopology;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.raft.EngineCluster.Node;
 import org.trestle.cluster.sim.SimFaults;
@@ -18,7 +22,8 @@ import org.trestle.cluster.sim.SimNetwork.Fate;
 
 /**
  * One seeded simulation of a cluster of real engines. It repeatedly injects events while messages are lost, delayed and
- * duplicated. Whenever the faults end, every connected majority must serve soon. Must be loaded by
+ * duplicated. Whenever the faults end, every connected majority must serve soon. With an even seed, the members are distant, so that
+ * they pipeline their batches, and one is a witness. Must be loaded by
  * {@link SimulatedTime}.
  */
 public final class EngineSimulation {
@@ -35,7 +40,9 @@ public final class EngineSimulation {
     private final EngineCluster cluster;
     private final List<String> history = new ArrayList<>();
     private final Set<String> acknowledged = new HashSet<>();
+    private final List<String> wrongResults = new ArrayList<>();
     private final int size;
+    private final boolean distant;
     private int words;
     private int newest;
 
@@ -52,6 +59,21 @@ public final class EngineSimulation {
         cluster = new EngineCluster(directory, tuning, seed);
         rest = new Random(seed * 17);
         size = any(2, 3, 3, 3, 5);
+        distant = seed % 2 == 0;
+        if (distant) {
+            cluster.network.latency(Duration.ofMillis(4), Duration.ofMillis(6));
+            cluster.topology = new MemberTopology() {
+                @Override
+                public Duration distance(NodeId member) {
+                    return Duration.ofMillis(10);
+                }
+
+                @Override
+                public LeaderRank rank(NodeId member) {
+                    return member.value().endsWith("3") ? LeaderRank.WITNESS : LeaderRank.ORDINARY;
+                }
+            };
+        }
     }
 
     /** Runs the simulation. Returns the failure and the history of events, or an empty string on success. */
@@ -117,7 +139,16 @@ public final class EngineSimulation {
     }
 
     private void pass(int longest) {
+        stream();
         cluster.timers.advance(Duration.ofMillis(random.nextInt(longest)));
+    }
+
+    /** Leaves several batches of each node in flight. */
+    private void stream() {
+        for (int i = distant ? random.nextInt(12) : 0; i > 0; i--) {
+            cluster.alive().forEach(this::submit);
+            cluster.timers.advance(Duration.ofMillis(2));
+        }
     }
 
     // ---- events
@@ -163,6 +194,7 @@ public final class EngineSimulation {
     }
 
     private void injectFailure() {
+        stream();
         if (rest.nextInt(4) == 0) {
             rest();
         }
@@ -296,10 +328,28 @@ public final class EngineSimulation {
     // ---- invariants
 
     private CompletableFuture<byte[]> submit(Node node) {
-        String word = "w" + ++words;
+        String word = node + " " + ++words;
         CompletableFuture<byte[]> done =
                 node.log().submit(word.getBytes(StandardCharsets.UTF_8)).toCompletableFuture();
-        done.thenAccept(place -> acknowledged.add(word));
+        AgreementCheckingMachine ledger = node.ledger;
+        done.exceptionally(failure -> {
+            if (node.alive()
+                    && node.ledger == ledger
+                    && cluster.nodes.containsValue(node)
+                    && node.ledger.restores == 0) {
+                wrongResults.add(word + ": " + failure);
+            }
+            return null;
+        });
+        done.thenAccept(place -> {
+            acknowledged.add(word);
+            if (!ledger.tally
+                    .words()
+                    .get((int) ByteBuffer.wrap(place).getLong() - 1)
+                    .equals(word)) {
+                wrongResults.add(word);
+            }
+        });
         return done;
     }
 
@@ -363,6 +413,17 @@ public final class EngineSimulation {
             throw new AssertionError("the nodes do not converge: " + cluster.describe());
         }
         List<String> applied = cluster.alive().get(0).ledger.tally.words();
+        if (!wrongResults.isEmpty()) {
+            throw new AssertionError("commands that failed or got another command's result: " + wrongResults);
+        }
+        Map<String, Integer> latest = new HashMap<>();
+        for (String word : applied) {
+            String[] parts = word.split(" ", -1);
+            Integer before = parts.length < 2 ? null : latest.put(parts[0], Integer.valueOf(parts[1]));
+            if (before != null && before > Integer.parseInt(parts[1])) {
+                throw new AssertionError(word + " was applied after " + before);
+            }
+        }
         Set<String> distinct = new HashSet<>(applied);
         Set<String> lost = new HashSet<>(acknowledged);
         lost.removeAll(distinct);

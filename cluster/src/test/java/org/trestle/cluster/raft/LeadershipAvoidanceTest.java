@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 final class LeadershipAvoidanceTest {
-    private final LeadershipAvoidance aside = new LeadershipAvoidance(Duration.ofMillis(150));
+    private final LeadershipAvoidance aside = new LeadershipAvoidance(Duration.ofMillis(150), () -> false);
 
     private boolean leavesIt(long millis) {
         return aside.shouldSuppressPreVote(Duration.ofMillis(millis).toNanos());

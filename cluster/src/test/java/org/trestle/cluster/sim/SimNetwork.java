@@ -52,6 +52,7 @@ public final class SimNetwork {
     private Duration longest = Duration.ofMillis(2);
     private Faults faults = (subject, request, answer) -> Fate.ORDINARY;
     private final Map<NodeId, Duration> slow = new HashMap<>();
+    private final Map<Link, Duration> distances = new HashMap<>();
     private long lost;
     private long sent;
 
@@ -69,6 +70,11 @@ public final class SimNetwork {
     /** Adds this delay to all messages from and to the node. */
     public void slow(NodeId node, Duration more) {
         slow.put(node, more);
+    }
+
+    /** Adds this delay to the messages from the first node to the second. */
+    public void delay(NodeId from, NodeId to, Duration more) {
+        distances.put(new Link(from, to), more);
     }
 
     /** Applies these faults from now on, in addition to partitions and dead nodes. */
@@ -196,7 +202,8 @@ public final class SimNetwork {
     void carry(SimPeer from, SimPeer to, String subject, Runnable arrival, Runnable loss) {
         sent++;
         Lane lane = new Lane(from.self(), to.self(), subject);
-        Duration more = slow.getOrDefault(from.self(), slow.getOrDefault(to.self(), Duration.ZERO));
+        Duration more = slow.getOrDefault(from.self(), slow.getOrDefault(to.self(), Duration.ZERO))
+                .plus(distances.getOrDefault(new Link(from.self(), to.self()), Duration.ZERO));
         long due = Math.max(timers.nanos() + delay().plus(more).toNanos(), arrivals.getOrDefault(lane, 0L) + 1);
         arrivals.put(lane, due);
         timers.after(Duration.ofNanos(due - timers.nanos()), () -> {

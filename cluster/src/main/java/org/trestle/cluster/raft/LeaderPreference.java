@@ -1,0 +1,79 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.cluster.MemberId;
+import io.atomix.protocols.raft.cluster.RaftMember;
+import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
+import io.atomix.protocols.raft.impl.RaftContext;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.log.MemberTopology.LeaderRank;
+
+/**
+ * Decides when a leader hands over to a member in the preferred site. That member must have answered for some time, so
+ * that an unstable link does not move the leadership back and forth. Runs on the Raft thread.
+ */
+final class LeaderPreference {
+    private static final long MIN_WAIT_NANOS = ElectionBackoff.STABLE_TIME.toNanos();
+    private static final long MAX_WAIT_NANOS = Duration.ofMinutes(10).toNanos();
+
+    private final RaftContext raft;
+    private final TopologyView topology;
+    private final QuorumContactTracker clock;
+
+    /** Doubles with each attempt, because the member may reach this leader but no quorum. */
+    private long waitNanos = MIN_WAIT_NANOS;
+
+    private @Nullable MemberId candidate;
+    private long candidateSince;
+    private long term;
+    private long termSince;
+
+    LeaderPreference(RaftContext raft, TopologyView topology, QuorumContactTracker clock) {
+        this.raft = raft;
+        this.topology = topology;
+        this.clock = clock;
+    }
+
+    /**
+     * Returns the member to which this node should hand over now, or null. Call this periodically in every role.
+     *
+     * @param leads whether this node is the leader and accepts commands
+     */
+    @Nullable
+    MemberId successor(boolean leads, long now) {
+        if (term != raft.getTerm()) {
+            term = raft.getTerm();
+            termSince = now;
+            candidate = null;
+        }
+        RaftMember leader = raft.getLeader();
+        boolean satisfied = leader != null && topology.rank(leader.memberId()) == LeaderRank.PREFERRED;
+        if (satisfied && now - termSince >= MIN_WAIT_NANOS) {
+            waitNanos = MIN_WAIT_NANOS;
+        }
+        if (!leads || satisfied) {
+            candidate = null;
+        } else if (candidate == null || !qualifies(candidate, now)) {
+            candidateSince = now;
+            candidate = raft.getCluster().getActiveMemberStates().stream()
+                    .map(voter -> voter.getMember().memberId())
+                    .filter(voter -> qualifies(voter, now))
+                    .findFirst()
+                    .orElse(null);
+        } else if (now - candidateSince >= waitNanos) {
+            waitNanos = Math.min(MAX_WAIT_NANOS, 2 * waitNanos);
+            candidateSince = now;
+            return candidate;
+        }
+        return null;
+    }
+
+    private boolean qualifies(MemberId member, long now) {
+        RaftMemberContext state = raft.getCluster().getMemberState(member);
+        long silence = now - clock.answered(member, 0) - clock.idleDelay();
+        return state != null
+                && state.getMatchIndex() > 0
+                && silence < 2 * raft.getElectionTimeout().toNanos()
+                && topology.rank(member) == LeaderRank.PREFERRED;
+    }
+}
