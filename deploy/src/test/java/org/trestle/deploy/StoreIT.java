@@ -99,7 +99,7 @@ final class StoreIT {
                 () -> node.command("xmpp", "store", "status").contains("3 of 3 copies complete"));
     }
 
-    private static void chat(NodeProcess node, int messages) throws Exception {
+    static void chat(NodeProcess node, int messages) throws Exception {
         try (TestClient alice = TestClient.login(node, "alice", "secret", "writer");
                 TestClient bob = TestClient.login(node, "bob", "secret", "reader")) {
             VCard card = new VCard();
@@ -113,7 +113,7 @@ final class StoreIT {
     }
 
     /** Returns the ID, time and body of each message in Alice's archive, and then her nickname. */
-    private static List<String> content(NodeProcess node) throws Exception {
+    static List<String> content(NodeProcess node) throws Exception {
         try (TestClient alice = TestClient.login(node, "alice", "secret", "reader")) {
             List<String> content = new ArrayList<>();
             MamManager archive = MamManager.getInstanceFor(alice.connection());

@@ -43,7 +43,11 @@ final class Node implements AutoCloseable {
     static Node start(NodeOptions options) throws StartException {
         Node node = new Node(options);
         try {
-            node.build();
+            if (options.cluster().placement().witness()) {
+                node.commands = WitnessWiring.start(options, node.started);
+            } else {
+                node.build();
+            }
             return node;
         } catch (StartException failed) {
             node.close();

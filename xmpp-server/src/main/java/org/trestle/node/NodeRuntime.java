@@ -60,7 +60,7 @@ final class NodeRuntime {
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final String STORE_DIRECTORY = "store";
+    static final String STORE_DIRECTORY = "store";
 
     final SecureRandom random = new SecureRandom();
     final LocalNodeSettings state;
@@ -156,11 +156,11 @@ final class NodeRuntime {
         return NettyTransportSelector.group(Math.max(2, Runtime.getRuntime().availableProcessors()), "loop");
     }
 
-    private static void shutDown(EventLoopGroup loops) throws InterruptedException {
+    static void shutDown(EventLoopGroup loops) throws InterruptedException {
         loops.shutdownGracefully(0, STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS).await(STOP_TIMEOUT.toMillis());
     }
 
-    private static <T> T await(CompletionStage<T> stage) throws StartException {
+    static <T> T await(CompletionStage<T> stage) throws StartException {
         try {
             return stage.toCompletableFuture().get(CLUSTER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException failed) {

@@ -58,7 +58,7 @@ public final class ExpiryClock {
     public CompletionStage<Instant> now() {
         ClusterStatus status = cluster.status();
         CompletionStage<List<Instant>> times = CompletableFuture.completedFuture(new ArrayList<>(List.of(localTime())));
-        for (ClusterStatus.Peer peer : status.peers()) {
+        for (ClusterStatus.Peer peer : status.servers()) {
             if (peer.voting() && peer.up() && !peer.id().equals(status.self())) {
                 times = times.thenCombine(timeOf(peer.id()), (known, time) -> {
                     time.ifPresent(known::add);

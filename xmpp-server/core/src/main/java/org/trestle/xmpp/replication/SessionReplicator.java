@@ -265,7 +265,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     /** Returns whether anything was recently received from the standby, over any link. */
     private boolean isStandbyResponsive() {
         Standby current = standby;
-        for (ClusterStatus.Peer peer : cluster.status().peers()) {
+        for (ClusterStatus.Peer peer : cluster.status().servers()) {
             Duration silence = peer.lastHeard();
             if (current != null && peer.id().equals(current.node())) {
                 return silence != null && silence.compareTo(SILENCE_THRESHOLD) < 0;

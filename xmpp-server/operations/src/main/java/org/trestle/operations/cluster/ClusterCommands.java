@@ -265,7 +265,7 @@ public final class ClusterCommands implements Subsystem {
         long voters = cluster.status().voters();
         lines.add(
                 "this node is a voting member; the cluster has " + voters + " voting nodes" + evenSizeWarning(voters));
-        if (!service.enabled()) {
+        if (!service.enabled() && !cluster.sites().isWitness(cluster.self())) {
             lines.add("XMPP is disabled on this node; \"xmpp enable\" starts it");
         }
         return new Confirmation(lines);

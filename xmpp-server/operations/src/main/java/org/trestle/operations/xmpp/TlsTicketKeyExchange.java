@@ -51,7 +51,7 @@ public final class TlsTicketKeyExchange implements AutoCloseable {
     }
 
     private void exchangeWithAll() {
-        for (ClusterStatus.Peer peer : cluster.status().peers()) {
+        for (ClusterStatus.Peer peer : cluster.status().servers()) {
             if (!peer.id().equals(cluster.self())) {
                 exchange(peer.id(), MAX_ATTEMPTS);
             }

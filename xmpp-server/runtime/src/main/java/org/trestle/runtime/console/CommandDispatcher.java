@@ -31,6 +31,7 @@ public final class CommandDispatcher implements Console {
             .withText(HelpPage::text);
 
     private final List<ConsoleCommand<?>> commands;
+    private final @Nullable String unknownCommand;
     private final CommandMatcher matcher;
     private final SuggestedCommands suggestedCommands;
 
@@ -38,6 +39,12 @@ public final class CommandDispatcher implements Console {
     private record HelpPage(String text, List<ConsoleCommand<?>> commands) {}
 
     public CommandDispatcher(List<ConsoleCommand<?>> commands) {
+        this(commands, null);
+    }
+
+    /** @param unknownCommand the error for an unknown command, or null for one that suggests similar commands */
+    public CommandDispatcher(List<ConsoleCommand<?>> commands, @Nullable String unknownCommand) {
+        this.unknownCommand = unknownCommand;
         this.commands = List.copyOf(commands);
         this.matcher = new CommandMatcher(commands);
         this.suggestedCommands = new SuggestedCommands(matcher);
@@ -120,7 +127,7 @@ public final class CommandDispatcher implements Console {
                     user.mayAbbreviate() ? "--json and --help" : "--json, --help and --node DIR");
         }
         if (command == null) {
-            throw matcher.unknown(typed);
+            throw unknownCommand == null ? matcher.unknown(typed) : new ConsoleException(unknownCommand);
         }
         ConsoleRequest request = request(command, typed.subList(command.path().size(), typed.size()), terminal, json);
         if (!user.permission()

@@ -79,7 +79,7 @@ public final class ClusterQuery {
     }
 
     public CompletionStage<Replies> query(String subject, String parameter) {
-        List<Peer> members = cluster.status().peers();
+        List<Peer> members = cluster.status().servers();
         CompletionStage<Map<String, List<List<String>>>> all = CompletableFuture.completedFuture(new LinkedHashMap<>());
         for (Peer member : members) {
             CompletionStage<Optional<List<List<String>>>> one = one(member, subject, parameter)

@@ -59,12 +59,12 @@ final class StoreDiskSpaceGuard implements AutoCloseable {
             return true;
         }
         ClusterStatus status = cluster.status();
-        long withRoom = status.peers().stream()
+        long withRoom = status.servers().stream()
                 .filter(peer -> peer.id().equals(status.self())
                         ? hasRoom
                         : tables.get(LatestStoreWritePosition.TABLE, NO_ROOM + peer.id()) == null)
                 .count();
-        return withRoom > status.peers().size() / 2;
+        return withRoom > status.servers().size() / 2;
     }
 
     /**
@@ -76,7 +76,7 @@ final class StoreDiskSpaceGuard implements AutoCloseable {
             return CompletableFuture.completedFuture(null);
         }
         String own = NO_ROOM + cluster.self();
-        List<String> members = cluster.status().peers().stream()
+        List<String> members = cluster.status().servers().stream()
                 .map(peer -> NO_ROOM + peer.id())
                 .toList();
         Change.Builder change = Change.of();

@@ -172,7 +172,7 @@ final class StoreRpc {
     List<NodeId> peers() {
         ClusterStatus status = cluster.status();
         List<NodeId> peers = new ArrayList<>();
-        for (ClusterStatus.Peer peer : status.peers()) {
+        for (ClusterStatus.Peer peer : status.servers()) {
             if (peer.up() && !peer.id().equals(status.self())) {
                 peers.add(peer.id());
             }

@@ -145,7 +145,7 @@ final class VerificationPass {
             }
         });
         matching.removeIf(peer -> !own.equals(others.get(peer)));
-        int majority = cluster.status().peers().size() / 2 + 1;
+        int majority = cluster.status().servers().size() / 2 + 1;
         long fewest = own.records();
         long most = own.records();
         boolean loses = false;
@@ -194,7 +194,7 @@ final class VerificationPass {
         boolean replace = outvoted && !undecided && surplus == 0;
         String difference = outvoted || undecided ? describeDifference() : null;
         boolean comparedWithAll = matching.size() + differing.size() + 1
-                >= cluster.status().peers().size();
+                >= cluster.status().servers().size();
         local(copy -> {
             if (replace && difference != null) {
                 copy.condition().outvoted(difference);
@@ -207,7 +207,7 @@ final class VerificationPass {
     }
 
     private String describeDifference() {
-        String names = cluster.status().peers().stream()
+        String names = cluster.status().servers().stream()
                 .filter(peer -> differing.contains(peer.id()))
                 .map(ClusterStatus.Peer::name)
                 .collect(Collectors.joining(", "));
@@ -239,24 +239,25 @@ final class VerificationPass {
     }
 
     private static CopyVerdict verdict(Digests digests) {
-        // Two new replicas may have copied from the same damaged source, so an unverified replica is a witness only if
+        // Two new replicas may have copied from the same damaged source, so an unverified replica is a reference only
+        // if
         // there is no other. That is the case when two nodes have filled each other's gaps.
         boolean anyVerified = digests.peers().values().stream().anyMatch(ReplicaDigest::verified);
-        List<ReplicaDigest> witnesses = digests.peers().values().stream()
+        List<ReplicaDigest> references = digests.peers().values().stream()
                 .filter(answer -> answer.verified() || !anyVerified)
                 .toList();
-        if (witnesses.stream()
+        if (references.stream()
                 .anyMatch(answer -> answer.digest().equals(digests.own().digest()))) {
             return CopyVerdict.MATCHES;
         }
-        OptionalLong most = witnesses.stream()
+        OptionalLong most = references.stream()
                 .filter(answer -> answer.verified() && !answer.damaged())
                 .mapToLong(answer -> answer.digest().records())
                 .max();
         if (most.isPresent()) {
             return digests.own().digest().records() > most.getAsLong() ? CopyVerdict.HAS_MORE : CopyVerdict.DIFFERS;
         }
-        return witnesses.isEmpty() ? CopyVerdict.NO_ANSWER : CopyVerdict.SOURCE_DAMAGED;
+        return references.isEmpty() ? CopyVerdict.NO_ANSWER : CopyVerdict.SOURCE_DAMAGED;
     }
 
     /** Returns whether an intact replica of another member has more of these records than this replica. */

@@ -1,0 +1,121 @@
+package org.trestle.node;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.admin.capability.Capability;
+import org.trestle.cluster.api.CommittedStoreWriteSink;
+import org.trestle.cluster.budget.BackgroundTaskHealth;
+import org.trestle.cluster.disk.DiskStallDetector;
+import org.trestle.cluster.disk.DiskStallDetector.DiskThread;
+import org.trestle.cluster.node.ClusterNode;
+import org.trestle.cluster.raft.AtomixLogFactory;
+import org.trestle.cluster.time.SystemTimers;
+import org.trestle.net.NettyTransportSelector;
+import org.trestle.operations.cluster.ClusterCommands;
+import org.trestle.operations.cluster.ClusterConfig;
+import org.trestle.operations.cluster.XmppServiceToggle;
+import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.pki.PkiDirectory;
+import org.trestle.runtime.pki.PkiException;
+import org.trestle.runtime.pki.PkiFileResolver;
+import org.trestle.runtime.ports.PortCheck;
+import org.trestle.runtime.process.DataDirectoryLock;
+import org.trestle.runtime.process.NativeLibraryDirectory;
+import org.trestle.runtime.process.ReverseOrderCloser;
+import org.trestle.runtime.process.StartException;
+import org.trestle.runtime.settings.LocalNodeSettings;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.runtime.shell.ConsoleServer;
+
+/** Assembles a witness, which runs only the cluster module and the local console. */
+final class WitnessWiring {
+    private static final Logger log = LoggerFactory.getLogger(WitnessWiring.class);
+
+    /** A witness cannot remove other members, because it does not know which data only they have. */
+    private static final Set<String> CLUSTER_COMMANDS = Set.of("status", "fingerprint", "join", "form", "disable");
+
+    private static final String OTHER_COMMAND =
+            "this node is a witness, which has only the commands that \"trestle help\" "
+                    + "lists; run this command on another node";
+
+    private WitnessWiring() {}
+
+    /** Starts the witness, and returns its commands. */
+    static CommandDispatcher start(NodeOptions options, ReverseOrderCloser started)
+            throws StartException, IOException, PkiException, ConsoleException {
+        NodeConfig config = options.node();
+        started.add("data directory", DataDirectoryLock.acquire(config.data()));
+        requireNoStore(config.data());
+        NativeLibraryDirectory.choose(config.data());
+        PortCheck.check(ClusterConfig.ports(config.listen()));
+        ClusterNode cluster = openCluster(options, started);
+
+        LocalNodeSettings settings = LocalNodeSettings.read(config.data());
+        PkiFileResolver files = new PkiFileResolver(PkiDirectory.in(config.data()), () -> settings);
+        CommandDispatcher commands = new CommandDispatcher(
+                new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE)
+                        .commands().stream()
+                                .filter(command ->
+                                        CLUSTER_COMMANDS.contains(command.path().get(2)))
+                                .toList(),
+                OTHER_COMMAND);
+        started.add("console", ConsoleServer.open(config.data(), config.console(), commands));
+        log.info("witness {} runs with its data in {}", config.node().name(), config.data());
+        started.add("readiness", cluster.onServing(hasQuorum -> {
+            if (hasQuorum) {
+                log.info("READY node={} id={}", config.node().name(), cluster.self());
+            }
+        }));
+        return commands;
+    }
+
+    /** The other members would count on this node's copies of archives and files, which a witness does not serve. */
+    private static void requireNoStore(Path data) throws StartException {
+        if (Files.exists(data.resolve(NodeRuntime.STORE_DIRECTORY))) {
+            throw new StartException(
+                    "trestle.cluster.witness is set, but " + data + " belongs to a node that has a store. "
+                            + "If that node is in a cluster, start it without the option and run \"xmpp cluster remove\". "
+                            + "Then give the witness an empty data directory");
+        }
+    }
+
+    private static ClusterNode openCluster(NodeOptions options, ReverseOrderCloser started)
+            throws StartException, ConsoleException {
+        Path data = options.node().data();
+        EventLoopGroup loops = NettyTransportSelector.group(1, "loop");
+        started.add("event loops", () -> NodeRuntime.shutDown(loops));
+        EventLoop loop = loops.next();
+        MeterRegistry metrics = new SimpleMeterRegistry();
+        ClusterNode cluster = NodeRuntime.await(ClusterNode.open(
+                options.cluster()
+                        .settings(options.node())
+                        .withTables(Capability.catalogOf(Capabilities.declarations())),
+                loops,
+                loop,
+                new SystemTimers(loop, new BackgroundTaskHealth("timers", metrics)::failed),
+                new AtomixLogFactory(),
+                metrics,
+                CommittedStoreWriteSink.NONE));
+        started.add("cluster", () -> NodeRuntime.await(cluster.close()));
+        started.add(
+                "disk stall detection",
+                DiskStallDetector.start(
+                        options.cluster().diskStall(),
+                        List.of(data),
+                        () -> cluster.logThreads().stream()
+                                .map(thread -> new DiskThread(thread, data))
+                                .toList(),
+                        cluster::diskCondition));
+        return cluster;
+    }
+}
