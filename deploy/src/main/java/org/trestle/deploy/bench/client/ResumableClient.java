@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * measurement. All methods must be called on the generator's event loop.
  */
 public final class ResumableClient implements AuthenticatingConnection.Listener {
+    /** The ID of a query for which {@code item-not-found} is an expected answer, and is passed to the handler. */
+    public static final String LOOKUP_ID = "lookup";
+
     private static final String SM = "xmlns='urn:xmpp:sm:3'";
     private static final String ACK_REQUEST = "<r " + SM + "/>";
     private static final int MIN_RETRY_MILLIS = 100;
@@ -158,15 +161,25 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
             establish(element, connecting);
         } else {
             handled++;
-            if (XmlTextSearch.attribute(element, "type").equals("error")) {
+            if (XmlTextSearch.attribute(element, "type").equals("error") && !isFailedLookup(element)) {
                 refused(element);
-            } else if (element.contains("urn:xmpp:ping") && element.startsWith("<iq")) {
+            } else if (isPing(element)) {
                 transmit("<iq xmlns='jabber:client' type='result' id='" + XmlTextSearch.attribute(element, "id")
                         + "'/>");
             } else {
                 handler.accept(element);
             }
         }
+    }
+
+    private static boolean isPing(String stanza) {
+        return stanza.startsWith("<iq")
+                && stanza.contains("urn:xmpp:ping")
+                && XmlTextSearch.attribute(stanza, "type").equals("get");
+    }
+
+    private static boolean isFailedLookup(String error) {
+        return XmlTextSearch.attribute(error, "id").equals(LOOKUP_ID) && error.contains("<item-not-found");
     }
 
     /** Retries the last stanza if the refusal is temporary and the workload counts refusals. */

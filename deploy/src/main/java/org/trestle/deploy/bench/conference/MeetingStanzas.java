@@ -1,5 +1,6 @@
 package org.trestle.deploy.bench.conference;
 
+import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.client.XmlTextSearch;
 
 /** The stanzas of a meeting's participants, modeled on those of Jitsi Meet. Each carries a sequence number. */
@@ -51,6 +52,12 @@ final class MeetingStanzas {
         return "<iq xmlns='jabber:client' type='set' id='f" + sequence + "' to='" + focus
                 + "'><conference xmlns='http://jitsi.org/protocol/focus' room='" + room + "'>"
                 + XmlTextSearch.marker(sequence) + "</conference></iq>";
+    }
+
+    /** Returns a query for the room's features (XEP-0045, section 6.4), which fails if the room does not exist. */
+    static String lookup(String room) {
+        return "<iq xmlns='jabber:client' type='get' id='" + ResumableClient.LOOKUP_ID + "' to='" + room
+                + "'><query xmlns='http://jabber.org/protocol/disco#info'/></iq>";
     }
 
     /** Returns the request that accepts the default configuration of a new room (XEP-0045, section 10.1.2). */

@@ -3,6 +3,7 @@ package org.trestle.deploy.bench.conference;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.bench.client.ClosedLoopTrafficSource;
 import org.trestle.deploy.bench.client.OneToOneChatTraffic;
 import org.trestle.deploy.bench.client.XmlTextSearch;
@@ -40,7 +41,9 @@ final class SimulatedMeeting implements ClosedLoopTrafficSource {
     /** The number of other occupants whose presence the joining participant has not received. */
     private int awaitedOccupants;
 
-    private boolean unlocking;
+    /** Receives the answer to the IQ that is in flight while the room is being opened. */
+    private @Nullable Consumer<String> onAnswer;
+
     private boolean messagesOnly;
     private int sender;
 
@@ -59,11 +62,7 @@ final class SimulatedMeeting implements ClosedLoopTrafficSource {
     /** Creates the room, and lets the participants join one after another. */
     CompletableFuture<Void> open() {
         CompletableFuture<Void> opened = new CompletableFuture<>();
-        delivered = () -> {
-            unlocking = true;
-            delivered = () -> joinFrom(1, opened);
-            participants.get(0).accept(MeetingStanzas.unlock(room));
-        };
+        delivered = () -> request(0, MeetingStanzas.unlock(room), answer -> joinFrom(1, opened));
         join(0, 1);
         return opened;
     }
@@ -73,8 +72,27 @@ final class SimulatedMeeting implements ClosedLoopTrafficSource {
             opened.complete(null);
         } else {
             delivered = () -> joinFrom(participant + 1, opened);
-            join(participant, participant + 1);
+            joinWhenVisible(participant);
         }
+    }
+
+    /**
+     * Joins once the participant's node knows the room. A node of an ejabberd cluster learns of a new room
+     * asynchronously, and a join that arrives earlier creates a second room with the same address.
+     */
+    private void joinWhenVisible(int participant) {
+        request(participant, MeetingStanzas.lookup(room), answer -> {
+            if (XmlTextSearch.attribute(answer, "type").equals("result")) {
+                join(participant, participant + 1);
+            } else {
+                joinWhenVisible(participant);
+            }
+        });
+    }
+
+    private void request(int participant, String iq, Consumer<String> answered) {
+        onAnswer = answered;
+        participants.get(participant).accept(iq);
     }
 
     private void join(int participant, int occupants) {
@@ -132,8 +150,11 @@ final class SimulatedMeeting implements ClosedLoopTrafficSource {
             if (awaitedOccupants > 0) {
                 failures.accept("a loss: " + occupant(participant) + " joined without the presence of every occupant");
             }
-        } else if (unlocking && stanza.startsWith("<iq")) {
-            unlocking = false;
+        } else if (onAnswer != null && stanza.startsWith("<iq")) {
+            Consumer<String> answered = onAnswer;
+            onAnswer = null;
+            answered.accept(stanza);
+            return;
         } else {
             return;
         }

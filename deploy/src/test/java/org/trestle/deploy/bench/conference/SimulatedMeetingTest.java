@@ -50,6 +50,21 @@ final class SimulatedMeetingTest {
         assertTrue(failures.get(0).startsWith("a duplicate"), failures.get(0));
     }
 
+    @Test
+    void aParticipantJoinsOnlyWhenItsNodeKnowsTheRoom() {
+        SimulatedMeeting meeting = meeting(0);
+        var unused = meeting.open();
+        reflect(meeting, 0);
+        meeting.received(0, "<message><subject/></message>");
+        meeting.received(0, "<iq type='result' id='unlock'/>");
+        meeting.received(1, "<iq type='error' id='lookup'><error><item-not-found/></error></iq>");
+        String lookup = MeetingStanzas.lookup("meeting0@conference.bench.test");
+        assertEquals(List.of(lookup, lookup), sent.subList(2, sent.size()));
+        meeting.received(1, "<iq type='result' id='lookup'/>");
+        assertEquals(MeetingStanzas.join("meeting0@conference.bench.test/p1", 2), sent.get(4));
+        assertEquals(List.of(), failures);
+    }
+
     @ParameterizedTest
     @CsvSource({"4, 0", "3, 1"})
     void aJoinNeedsThePresenceOfEveryOtherOccupant(int presences, int expectedFailures) {
