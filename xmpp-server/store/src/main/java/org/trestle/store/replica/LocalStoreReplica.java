@@ -270,6 +270,13 @@ public final class LocalStoreReplica {
         });
     }
 
+    /** Migrates an intact file to the latest schema, if it has an earlier one. */
+    void upgradeSchema() {
+        if (engine != null && !isDamaged()) {
+            attempt(engine::upgradeSchema);
+        }
+    }
+
     boolean hasBackgroundWork() {
         return engine != null && engine.hasBackgroundWork();
     }

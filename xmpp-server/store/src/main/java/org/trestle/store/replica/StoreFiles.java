@@ -31,11 +31,15 @@ final class StoreFiles {
     private static final String PREVIOUS = ".previous";
     private static final String FORK = ".fork";
 
+    /** The suffixes of a database's rollback journal, and of the write-ahead log that earlier releases used. */
+    private static final List<String> JOURNALS = List.of("-journal", "-wal");
+
     /**
-     * The suffixes of the two files of an SQLite database, in the order in which they are moved or deleted. The
-     * write-ahead log comes first, so that it never outlives its database.
+     * The suffixes of the files of an SQLite database, in the order in which they are moved or deleted. The journals
+     * come first, so that they never outlive their database.
      */
-    private static final List<String> PARTS = List.of("-wal", "");
+    private static final List<String> PARTS =
+            Stream.concat(JOURNALS.stream(), Stream.of("")).toList();
 
     private final @Nullable Path directory;
 
@@ -86,7 +90,7 @@ final class StoreFiles {
         }
     }
 
-    /** Deletes the SQLite file with this history ID, including its write-ahead log. The file must be closed. */
+    /** Deletes the SQLite file with this history ID, including its journal. The file must be closed. */
     void delete(long history) throws IOException {
         if (directory != null) {
             for (String part : PARTS) {
@@ -138,7 +142,9 @@ final class StoreFiles {
     /** Replaces the SQLite file with the {@linkplain #previousFile previous one}. Both must be closed. */
     void reinstatePrevious(long history) throws IOException {
         if (directory != null) {
-            Files.deleteIfExists(file(directory, history, DATABASE + "-wal"));
+            for (String journal : JOURNALS) {
+                Files.deleteIfExists(file(directory, history, DATABASE + journal));
+            }
             move(file(directory, history, PREVIOUS), file(directory, history, DATABASE));
         }
     }
@@ -164,7 +170,7 @@ final class StoreFiles {
                                 || file.toString().startsWith(current + PREVIOUS)
                         : file.getFileName()
                                         .toString()
-                                        .matches("[0-9a-f]{16}\\.(db|damaged(-\\d+)?|previous|fork)(-wal)?")
+                                        .matches("[0-9a-f]{16}\\.(db|damaged(-\\d+)?|previous|fork)(-journal|-wal)?")
                                 && Files.getLastModifiedTime(file)
                                         .toInstant()
                                         .isBefore(now.minus(FORMER_FILE_RETENTION));
@@ -195,7 +201,7 @@ final class StoreFiles {
     }
 
     /**
-     * Creates the file, readable only by its owner, if it does not exist. SQLite gives its write-ahead log the same
+     * Creates the file, readable only by its owner, if it does not exist. SQLite gives its journal the same
      * permissions.
      */
     private static Path ownerOnly(Path file) throws IOException {

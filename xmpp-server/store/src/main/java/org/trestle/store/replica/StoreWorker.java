@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -97,6 +98,7 @@ final class StoreWorker {
     private volatile long queuedBytes;
     private volatile @Nullable LatestStoreWritePosition received;
     private volatile boolean failed;
+    private volatile BooleanSupplier mayUpgradeSchema = () -> false;
 
     /**
      * Whether operations were discarded because the queue was full during a write failure, and have not been fetched
@@ -123,6 +125,11 @@ final class StoreWorker {
      */
     void onHealthChanged(Runnable listener) {
         onHealthChanged = listener;
+    }
+
+    /** Sets the condition under which the file gets a schema that prevents a downgrade of this node. */
+    void upgradeSchemaWhen(BooleanSupplier allowed) {
+        mayUpgradeSchema = allowed;
     }
 
     /** Returns the number of store operations that this node has received since the process started. */
@@ -313,6 +320,9 @@ final class StoreWorker {
                 // during the failure.
                 requeue(ready);
             } else {
+                if (mayUpgradeSchema.getAsBoolean()) {
+                    copy.upgradeSchema();
+                }
                 batch.forEach(copy::apply);
                 copy.maintain();
             }

@@ -71,8 +71,18 @@ final class ArchiveWriter {
         for (StoreOperation.Listing listing : current) {
             Counters archive = insertEntry(listing.entry(), stored, imported.payload().length);
             database.update(
-                    "INSERT INTO imported_ids VALUES (?, ?, ?, ?)", archive.id, listing.id(), time, stored.sequence());
+                    imported.time() == Long.MAX_VALUE && hasCompactIndexes()
+                            ? "INSERT INTO generated_ids (archive, id, time, sequence) VALUES (?, ?, ?, ?)"
+                            : "INSERT INTO imported_ids VALUES (?, ?, ?, ?)",
+                    archive.id,
+                    listing.id(),
+                    time,
+                    stored.sequence());
         }
+    }
+
+    private boolean hasCompactIndexes() {
+        return database.hasSchema(StoreSchema.COMPACT_INDEXES);
     }
 
     private void insertRecord(SequencedOperation stored) throws SQLException {
@@ -91,7 +101,7 @@ final class ArchiveWriter {
                 archive.id,
                 stored.time(),
                 stored.sequence(),
-                reader.peerHash(entry.peer()),
+                hasCompactIndexes() && PeerIndex.omits(entry) ? 0 : reader.peerHash(entry.peer()),
                 reader.addressHash(entry.peer()));
         archive.add(1, (long) payloadBytes + ENTRY_OVERHEAD_BYTES);
         archive.lastSequence = Math.max(archive.lastSequence, stored.sequence());
@@ -288,6 +298,9 @@ final class ArchiveWriter {
         StoreOperation.Listing listing =
                 operation instanceof StoreOperation.Import imported ? imported.listingIn(archive.name) : null;
         if (listing != null) {
+            if (hasCompactIndexes()) {
+                database.update("DELETE FROM generated_ids WHERE archive = ? AND id = ?", archive.id, listing.id());
+            }
             database.update("DELETE FROM imported_ids WHERE archive = ? AND id = ?", archive.id, listing.id());
         }
         List<ArchiveEntry> others = new ArrayList<>(entries(operation));

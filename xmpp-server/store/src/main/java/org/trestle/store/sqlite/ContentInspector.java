@@ -7,9 +7,11 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.KeyValueRecord;
 import org.trestle.store.StoreOperation;
+import org.trestle.store.codec.RecordPosition;
 import org.trestle.store.codec.SequencedOperation;
 import org.trestle.store.codec.StoreEncoder;
 
@@ -24,6 +26,8 @@ public final class ContentInspector {
     private static final int MAX_RANGE_BYTES = 512 << 10;
     private static final int MAX_RANGE_OWNERS = 2_000;
     private static final String IN_RANGE = " WHERE sequence > ?1 AND sequence <= ?2";
+    private static final String SAME_ENTRY =
+            " WHERE archive = ? AND time = ? AND sequence = ? AND peer = ? AND address = ?";
 
     private final SqliteDatabase database;
     private final ArchiveCatalog catalog;
@@ -149,11 +153,9 @@ public final class ContentInspector {
     private boolean isVisible(SequencedOperation stored, ArchiveEntry entry, String importedId) throws SQLException {
         ArchiveCatalog.Counters archive = catalog.find(entry.archive());
         long peer = reader.peerHash(entry.peer());
-        String matches = " WHERE archive = ? AND time = ? AND sequence = ? AND peer = ? AND address = ?";
-        Object[] row = {
-            archive == null ? 0 : archive.id, stored.time(), stored.sequence(), peer, reader.addressHash(entry.peer())
-        };
-        if (archive == null || database.number("SELECT 1 FROM entries" + matches, row) == 0) {
+        long address = reader.addressHash(entry.peer());
+        boolean isOmitted = PeerIndex.omits(entry) && hasEntry(archive, stored, 0, address);
+        if (archive == null || (!isOmitted && !hasEntry(archive, stored, peer, address))) {
             require(
                     stored,
                     "SELECT 1 FROM archives a CROSS JOIN entries e WHERE a.detached > 0 AND a.owner = ? AND a.name = ? "
@@ -164,24 +166,31 @@ public final class ContentInspector {
                     stored.sequence());
             return false;
         }
-        if (peer != 0) {
+        if (peer != 0 && !isOmitted) {
             // Reading the last column makes SQLite check the size of the index entry, which a search does not.
             require(
                     stored,
-                    "SELECT typeof(address) = 'integer' FROM entries INDEXED BY entries_by_peer" + matches
+                    "SELECT typeof(address) = 'integer' FROM entries INDEXED BY entries_by_peer" + SAME_ENTRY
                             + " AND peer <> 0",
-                    row);
-        }
-        if (!importedId.isEmpty()) {
-            require(
-                    stored,
-                    "SELECT 1 FROM imported_ids WHERE archive = ? AND id = ? AND time = ? AND sequence = ?",
                     archive.id,
-                    importedId,
                     stored.time(),
-                    stored.sequence());
+                    stored.sequence(),
+                    peer,
+                    address);
+        }
+        RecordPosition position = new RecordPosition(stored.time(), stored.sequence());
+        if (!importedId.isEmpty() && !position.equals(reader.findImported(archive, importedId))) {
+            throw new StoreDamageException("an index lacks record " + stored.sequence());
         }
         return true;
+    }
+
+    private boolean hasEntry(
+            ArchiveCatalog.@Nullable Counters archive, SequencedOperation stored, long peer, long address)
+            throws SQLException {
+        String lookup = "SELECT 1 FROM entries" + SAME_ENTRY;
+        return archive != null
+                && database.number(lookup, archive.id, stored.time(), stored.sequence(), peer, address) == 1;
     }
 
     private boolean addKeyed(ResultSet row, Accumulator digest) throws SQLException {

@@ -25,6 +25,11 @@ final class SqliteArchiveReader {
     private static final String RANGE =
             " e.archive = ? AND (e.time, e.sequence) > (?, ?) AND (e.time, e.sequence) < (?, ?)";
 
+    private static final String FIND_IMPORTED =
+            "SELECT time, sequence FROM imported_ids WHERE archive = ?1 AND id = ?2";
+    private static final String FIND_GENERATED_OR_IMPORTED =
+            "SELECT time, sequence FROM generated_ids WHERE archive = ?1 AND id = ?2 UNION ALL " + FIND_IMPORTED;
+
     /** A range of record positions. Both bounds are exclusive. */
     private record Range(RecordPosition after, RecordPosition before) {
         Range narrow(@Nullable RecordPosition lower, @Nullable RecordPosition upper) {
@@ -78,8 +83,14 @@ final class SqliteArchiveReader {
                         == 1) {
             return position;
         }
+        return findImported(archive, id);
+    }
+
+    /** Returns the position of the record that was imported with this ID, or null if the archive lacks it. */
+    @Nullable
+    RecordPosition findImported(Counters archive, String id) throws SQLException {
         return database.first(
-                "SELECT time, sequence FROM imported_ids WHERE archive = ? AND id = ?",
+                database.hasSchema(StoreSchema.COMPACT_INDEXES) ? FIND_GENERATED_OR_IMPORTED : FIND_IMPORTED,
                 SqliteArchiveReader::position,
                 archive.id,
                 id);
@@ -194,11 +205,19 @@ final class SqliteArchiveReader {
         }
 
         private String entries() {
-            return peer.isEmpty() ? "entries e" : "entries e INDEXED BY entries_by_peer";
+            return peer.isEmpty() || PeerIndex.isIncomplete(archive.name, peer)
+                    ? "entries e"
+                    : "entries e INDEXED BY entries_by_peer";
         }
 
         private String condition() {
-            return peer.isEmpty() ? RANGE : RANGE + " AND e.peer <> 0 AND e.peer = ?6 AND (?7 = 0 OR e.address = ?7)";
+            if (peer.isEmpty()) {
+                return RANGE;
+            }
+            String samePeer = PeerIndex.isIncomplete(archive.name, peer)
+                    ? "(+e.peer = ?6 OR (+e.peer = 0 AND e.address <> 0))"
+                    : "e.peer <> 0 AND e.peer = ?6";
+            return RANGE + " AND " + samePeer + " AND (?7 = 0 OR e.address = ?7)";
         }
 
         private Object[] arguments(Range range) {

@@ -27,19 +27,13 @@ final class SqliteDatabase implements AutoCloseable {
     /** The maximum size of SQLite's page cache, which is allocated on demand outside the Java heap. */
     private static final int CACHE_KIB = 16 << 10;
 
-    /**
-     * The disk space that the write-ahead log keeps. A checkpoint starts when half of it is used, so that an index page
-     * that several commits change is copied to the file only once.
-     */
-    private static final int WAL_BYTES = 32 << 20;
-
     private static final List<String> PRAGMAS = List.of(
             "page_size = " + PAGE_BYTES,
             "locking_mode = EXCLUSIVE",
             "auto_vacuum = INCREMENTAL",
-            "journal_mode = WAL",
-            "journal_size_limit = " + WAL_BYTES,
-            "wal_autocheckpoint = " + WAL_BYTES / 2 / PAGE_BYTES,
+            // A rollback journal writes a new page once, and a write-ahead log twice. The journal is empty after each
+            // commit, so it retains no deleted content. This also converts a file that has a write-ahead log.
+            "journal_mode = TRUNCATE",
             "synchronous = FULL",
             "secure_delete = ON",
             "cell_size_check = ON",
@@ -65,6 +59,7 @@ final class SqliteDatabase implements AutoCloseable {
     private final Map<String, PreparedStatement> statements = new HashMap<>();
 
     private boolean failed;
+    private int schemaVersion;
 
     private SqliteDatabase(Connection connection) {
         this.connection = connection;
@@ -88,6 +83,15 @@ final class SqliteDatabase implements AutoCloseable {
             database.close();
             throw failure;
         }
+    }
+
+    /** Records the version that {@link StoreSchema#migrate} has found or established. */
+    void schemaVersion(int version) {
+        schemaVersion = version;
+    }
+
+    boolean hasSchema(int version) {
+        return schemaVersion >= version;
     }
 
     /** Runs one or more SQL statements to completion, without caching a prepared statement. */
@@ -186,19 +190,6 @@ final class SqliteDatabase implements AutoCloseable {
     void commit() throws SQLException {
         write(() -> {
             connection.commit();
-            return 0;
-        });
-    }
-
-    /**
-     * Commits the transaction and empties SQLite's write-ahead log, so that the content of deleted records does not
-     * remain in that log.
-     */
-    void commitAndTruncateLog() throws SQLException {
-        write(() -> {
-            connection.setAutoCommit(true);
-            execute("PRAGMA wal_checkpoint(TRUNCATE)");
-            connection.setAutoCommit(false);
             return 0;
         });
     }

@@ -53,7 +53,7 @@ public final class SqliteEngine implements AutoCloseable {
 
     private SqliteEngine(SqliteDatabase database, byte[] seed) throws SQLException {
         this.database = database;
-        StoreSchema.migrate(database, StoreSchema.MIGRATIONS);
+        StoreSchema.migrate(database, StoreSchema.MIGRATIONS, StoreSchema.DOWNGRADABLE);
         progress = new ReplicaProgress(database);
         catalog = new ArchiveCatalog(database);
         reader = new SqliteArchiveReader(database, catalog, new RecordIds(seed));
@@ -74,6 +74,14 @@ public final class SqliteEngine implements AutoCloseable {
         } catch (SQLException | RuntimeException failure) {
             database.close();
             throw failure;
+        }
+    }
+
+    /** Commits and migrates a file that lacks the latest schema. Releases below feature level 6 then cannot open it. */
+    public void upgradeSchema() throws SQLException {
+        if (!database.hasSchema(StoreSchema.MIGRATIONS.size())) {
+            commit();
+            StoreSchema.migrate(database, StoreSchema.MIGRATIONS, StoreSchema.MIGRATIONS.size());
         }
     }
 
@@ -447,21 +455,14 @@ public final class SqliteEngine implements AutoCloseable {
         }
     }
 
-    /**
-     * Makes all changes durable. Afterwards, neither the database file nor its write-ahead log contains the content of
-     * deleted records.
-     */
+    /** Makes all changes durable. Afterwards, no file contains the content of deleted records. */
     public void commit() throws SQLException {
         if (!changed) {
             return;
         }
         catalog.save();
         progress.save();
-        if (deleted) {
-            database.commitAndTruncateLog();
-        } else {
-            database.commit();
-        }
+        database.commit();
         changed = false;
         deleted = false;
         measure();

@@ -49,23 +49,37 @@ final class StoreSchema {
             -- Operations that delete or replace are kept for a while, for the nodes that have missed them.
             CREATE TABLE deletions (
                 sequence INTEGER PRIMARY KEY, time INTEGER NOT NULL, checksum INTEGER NOT NULL, body BLOB NOT NULL);
+            """, """
+            -- The IDs of the records that were imported with the current time. They begin with that time, so a commit
+            -- changes the same few pages however many archives are active. Version 1 has put such IDs into
+            -- imported_ids. From this version on, an entry with an address may have the peer 0 (see PeerIndex).
+            CREATE TABLE generated_ids (
+                id TEXT NOT NULL, archive INTEGER NOT NULL, time INTEGER NOT NULL, sequence INTEGER NOT NULL,
+                PRIMARY KEY (id, archive)) WITHOUT ROWID;
             """);
+
+    /** The version that nodes below feature level 6 can open. */
+    static final int DOWNGRADABLE = 1;
+
+    /** The first version with the table {@code generated_ids}, and with entries that {@link PeerIndex} omits. */
+    static final int COMPACT_INDEXES = 2;
 
     private StoreSchema() {}
 
-    /** Applies the missing migrations in one transaction. */
-    static void migrate(SqliteDatabase database, List<String> migrations) throws SQLException {
-        long version = database.number("PRAGMA user_version");
+    /** Applies the missing migrations up to the version {@code target} in one transaction. */
+    static void migrate(SqliteDatabase database, List<String> migrations, int target) throws SQLException {
+        int version = (int) database.number("PRAGMA user_version");
         if (version > migrations.size()) {
             throw new SQLException("the store has schema version " + version + ", and this release knows "
                     + migrations.size() + ": run the version of Trestle that wrote it, or a newer one");
         }
-        if (version < migrations.size()) {
-            for (String migration : migrations.subList((int) version, migrations.size())) {
+        if (version < target) {
+            for (String migration : migrations.subList(version, target)) {
                 database.execute(migration);
             }
-            database.execute("PRAGMA user_version = " + migrations.size());
+            database.execute("PRAGMA user_version = " + target);
             database.commit();
         }
+        database.schemaVersion(Math.max(version, target));
     }
 }

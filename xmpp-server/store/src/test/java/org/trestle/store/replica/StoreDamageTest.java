@@ -35,11 +35,12 @@ import org.trestle.store.StoreWrite;
 /** Damage that no checksum covers is found, is repaired from another node, and reaches no other node. */
 final class StoreDamageTest extends StoreFixture {
 
+    private static final ArchiveIdentifier ROOM = new ArchiveIdentifier("room@muc.example.org", "room 1");
     private static final int MESSAGES = 120;
 
     /** Deletes the first message from all tables, as if the node had never applied it. */
     private static final String FORGET_FIRST_MESSAGE = "DELETE FROM records WHERE sequence = 1; "
-            + "DELETE FROM entries WHERE sequence = 1; UPDATE archives SET records = records - 1";
+            + "DELETE FROM entries WHERE sequence = 1; UPDATE archives SET records = records - 1 WHERE name = 'messages'";
 
     private void fill(int nodes) throws Exception {
         start(nodes);
@@ -51,6 +52,7 @@ final class StoreDamageTest extends StoreFixture {
         }
         for (int i = 0; i < 20; i++) {
             write.importRecord(new ArchiveEntry(BOB, "old@example.org"), "id" + i, i, bytes("imported " + i));
+            write.importRecord(new ArchiveEntry(ROOM, ROOM.owner() + "/n"), "id" + i, Long.MAX_VALUE, bytes("live"));
             write.put(i % 2 == 0 ? ALICE.owner() : BOB.owner(), "key" + i, bytes("value " + i));
         }
         await(write.delete(ALICE.owner(), "key0").commit());
@@ -117,6 +119,7 @@ final class StoreDamageTest extends StoreFixture {
                 "entries",
                 "entries_by_peer",
                 "imported_ids",
+                "generated_ids",
                 "archives",
                 "sqlite_autoindex_archives_1",
                 "keyed",
@@ -321,7 +324,7 @@ final class StoreDamageTest extends StoreFixture {
     private List<String> fileSuffixes(int node) throws Exception {
         try (Stream<Path> files = Files.list(cluster.node(node).files)) {
             return files.map(file -> file.getFileName().toString().substring(16))
-                    .filter(suffix -> !suffix.endsWith("-wal"))
+                    .filter(suffix -> !suffix.endsWith("-journal"))
                     .sorted()
                     .toList();
         }

@@ -57,6 +57,21 @@ final class StoreLimitsTest extends StoreFixture {
     }
 
     @Test
+    void theFileKeepsItsReleasedSchemaUntilTheLastMemberIsUpgraded() throws Exception {
+        start(2);
+        for (String level : List.of("5", "6")) {
+            await(cluster.node(0)
+                    .tables
+                    .commit(Change.of()
+                            .put("cluster", "level/" + cluster.node(1).id, bytes(level))
+                            .build()));
+            chat("hello");
+            cluster.node(0).feed.flush();
+            assertEquals(level.equals("6"), filesContain(0, "generated_ids"), "level " + level);
+        }
+    }
+
+    @Test
     void recordsDoNotEnterSnapshots() throws Exception {
         start(1);
         chat("x".repeat(100_000));

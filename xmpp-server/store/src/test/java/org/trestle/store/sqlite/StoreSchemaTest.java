@@ -20,7 +20,7 @@ final class StoreSchemaTest {
 
     private long migrate(String query, String... migrations) throws SQLException {
         try (SqliteDatabase database = SqliteDatabase.open(directory.resolve("store.db"))) {
-            StoreSchema.migrate(database, List.of(migrations));
+            StoreSchema.migrate(database, List.of(migrations), migrations.length);
             return database.number(query);
         }
     }

@@ -21,11 +21,12 @@ final class StoreWriteCostTest {
     private static final int MESSAGES_PER_COMMIT = 6_000;
     private static final int MESSAGES = 5 * MESSAGES_PER_COMMIT;
     private static final int PAYLOAD_BYTES = 180;
-    private static final int MAX_BYTES_PER_MESSAGE = 1_300;
+    private static final int MAX_BYTES_PER_MESSAGE = 640;
 
     @Test
     void anArchivedRoomMessageInABusyCluster(@TempDir Path directory) throws Exception {
         try (SqliteEngine engine = SqliteEngine.open(directory.resolve("store.db"), new byte[32])) {
+            engine.upgradeSchema();
             long before = bytesWrittenByThisThread();
             for (int number = 1; number <= MESSAGES; number++) {
                 engine.apply(message(number));
@@ -34,6 +35,7 @@ final class StoreWriteCostTest {
                 }
             }
             long written = (bytesWrittenByThisThread() - before) / MESSAGES;
+            System.out.println("measured: " + written + " bytes per message");
             assertTrue(written > PAYLOAD_BYTES && written <= MAX_BYTES_PER_MESSAGE, written + " bytes per message");
         }
     }
@@ -41,7 +43,7 @@ final class StoreWriteCostTest {
     private static SequencedOperation message(int number) {
         String room = "meeting" + number % ROOMS + "@conference.example.com";
         ArchiveEntry entry =
-                new ArchiveEntry(ArchiveIdentifier.messagesOf(room), room + "/p" + number / ROOMS % OCCUPANTS);
+                new ArchiveEntry(new ArchiveIdentifier(room, "room 1"), room + "/p" + number / ROOMS % OCCUPANTS);
         StoreOperation.Listing listing = new StoreOperation.Listing(entry, "%024d".formatted(number));
         StoreOperation append = new StoreOperation.Import(List.of(listing), Long.MAX_VALUE, new byte[PAYLOAD_BYTES]);
         return new SequencedOperation(number, 1_800_000_000_000L + number, OperationCodec.encode(append));
