@@ -38,6 +38,7 @@ final class CommandCodec {
     private static final int WRITE_IN_EPOCH = 16;
     private static final int NODE_RECOVERED = 17;
     private static final int WRITE_RECORDS = 20;
+    // CommandCompression uses the kind 21.
 
     private CommandCodec() {}
 
@@ -207,7 +208,7 @@ final class CommandCodec {
         if (command.length > StateLimits.COMMAND_BYTES) {
             throw new MalformedException("command too large: " + command.length + " bytes");
         }
-        ByteArrayInputStream bytes = new ByteArrayInputStream(command);
+        ByteArrayInputStream bytes = new ByteArrayInputStream(CommandCompression.expand(command));
         DataInputStream in = new DataInputStream(bytes);
         int version = in.readUnsignedByte();
         if (version != VERSION) {

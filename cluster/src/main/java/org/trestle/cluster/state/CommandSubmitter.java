@@ -16,9 +16,18 @@ import org.trestle.cluster.log.ReplicatedLog;
 record CommandSubmitter(Supplier<ReplicatedLog> log, LongConsumer latency) {
 
     CompletionStage<StateMachineResult> submit(Command command) {
+        return submitEncoded(CommandCodec.encode(command));
+    }
+
+    /** Like {@link #submit}, with {@link CommandCompression}. */
+    CompletionStage<StateMachineResult> submitCompressed(Command command) {
+        return submitEncoded(CommandCompression.compress(CommandCodec.encode(command)));
+    }
+
+    private CompletionStage<StateMachineResult> submitEncoded(byte[] command) {
         long submitted = System.nanoTime();
         return log.get()
-                .submit(CommandCodec.encode(command))
+                .submit(command)
                 .whenComplete((reply, failure) -> latency.accept(System.nanoTime() - submitted))
                 .thenApply(StateMachineResult::decode);
     }

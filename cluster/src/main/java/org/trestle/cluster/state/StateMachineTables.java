@@ -105,7 +105,9 @@ public final class StateMachineTables implements Tables {
         if (command instanceof Command.WriteRecords && !state.records().isSupported()) {
             return CommandSubmitter.fail("a member runs a release without a store; nothing was written");
         }
-        return submission.submit(command).thenCompose(StateMachineTables::outcome);
+        boolean compresses = command instanceof Command.WriteRecords && state.level() >= Cluster.LEVEL_VERIFIED_DATA;
+        return (compresses ? submission.submitCompressed(command) : submission.submit(command))
+                .thenCompose(StateMachineTables::outcome);
     }
 
     @Override

@@ -69,6 +69,26 @@ final class CommandCodecTest {
     }
 
     @Test
+    void aCompressedCommandIsRestoredOrRejectedIfItIsDamaged() throws IOException {
+        Random random = new Random(1);
+        for (int round = 0; round < 300; round++) {
+            byte[] text = new byte[200 + random.nextInt(round % 30 == 0 ? 100_000 : 500)];
+            for (int i = 0; i < text.length; i++) {
+                text[i] = (byte) random.nextInt(1 + round % 256);
+            }
+            byte[] encoded = CommandCodec.encode(new Command.Write(
+                    Change.of().put("t", "a", text).put("t", "b", text).build()));
+            byte[] compressed = CommandCompression.compress(encoded);
+            assertArrayEquals(encoded, CommandCodec.encode(CommandCodec.decode(compressed)));
+            assertTrue(text.length > 1_000 || compressed.length < encoded.length, "round " + round);
+
+            assertRejected(Arrays.copyOf(compressed, compressed.length - 1));
+            compressed[2 + random.nextInt(Math.min(40, compressed.length - 2))] = (byte) random.nextInt(256);
+            survives(compressed);
+        }
+    }
+
+    @Test
     void anUnknownVersionOrKindIsRejectedAndChangesNothing() {
         byte[] encoded = CommandCodec.encode(new Command.NodeGone(A));
         encoded[0] = 2;

@@ -6,10 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.cluster.state.TestMachine.A;
 import static org.trestle.cluster.state.TestMachine.B;
 
+import java.lang.reflect.Proxy;
+import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.state.StateMachineResult.Status;
 
 /** A new feature level applies only when the last member has it, and ends when one member is downgraded. */
@@ -26,6 +31,28 @@ final class FeatureLevelTest {
 
     private SortedRows rows() {
         return machine.state.tables().table(ReplicatedStateMemoryBudget.TABLE);
+    }
+
+    @Test
+    void aCommandWithRecordsIsCompressedOnlyWhenEveryMemberCanExpandIt() {
+        recordLevel(A, Cluster.LEVEL_VERIFIED_DATA);
+        recordLevel(B, Cluster.LEVEL_STORE_AND_QUOTAS);
+        assertTrue(submittedBytes(new byte[1_000]) > 1_000);
+        recordLevel(B, Cluster.LEVEL_VERIFIED_DATA);
+        assertTrue(submittedBytes(new byte[1_000]) < 200);
+    }
+
+    /** Returns the size of the log command that writes a record. */
+    private int submittedBytes(byte[] record) {
+        int[] size = {0};
+        ReplicatedLog log = (ReplicatedLog) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ReplicatedLog.class}, (proxy, submit, arguments) -> {
+                    size[0] = ((byte[]) arguments[0]).length;
+                    return new CompletableFuture<>();
+                });
+        new StateMachineTables(machine.state, () -> log, index -> new CompletableFuture<>())
+                .commit(new Change(List.of(), List.of(record), 1));
+        return size[0];
     }
 
     @Test
