@@ -39,7 +39,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
 
     @Test
     void aChatMessageIsForwardedOnceAndReplicatedOnce() throws Exception {
-        assertCost(new Cost(0, SENDER_FRAMES + 2, 5, 7_000, 0), List.of(bob), () -> alice.chat(bob.jid, "hello"));
+        assertCost(new Cost(0, SENDER_FRAMES + 2, 8, 6_500, 0), List.of(bob), () -> alice.chat(bob.jid, "hello"));
     }
 
     @Test
@@ -48,14 +48,14 @@ final class MessageCostTest extends ReplicatedClusterFixture {
             ArchiveFixture.await(
                     cluster.node(0).accounts.add(user.jid.bare().toString(), "a password that is good", false));
         }
-        assertCost(new Cost(1, SENDER_FRAMES + 1, 4, 36_000, 350), List.of(bob), () -> alice.chat(bob.jid, "hello"));
+        assertCost(new Cost(1, SENDER_FRAMES + 1, 6, 36_000, 240), List.of(bob), () -> alice.chat(bob.jid, "hello"));
     }
 
     @Test
     void aRoomMessageIsOneCommandAndOneFramePerRecipientLoop() throws Exception {
         List<Peer> occupants = meeting();
         assertCost(
-                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 9, 68_000, 650),
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 9, 66_000, 400),
                 occupants,
                 () -> alice.message(Message.Type.GROUPCHAT, ROOM, "hi"));
     }
@@ -67,7 +67,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
                 .child("sources", "x".repeat(2000))
                 .build();
         assertCost(
-                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 9, 125_000, 2_400),
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 11, 110_000, 2_400),
                 occupants,
                 () -> alice.send(Presence.of(Presence.Type.AVAILABLE, null, RoomClients.in("alice"), status)));
     }
@@ -95,6 +95,10 @@ final class MessageCostTest extends ReplicatedClusterFixture {
     }
 
     private void assertCost(Cost limit, List<Peer> recipients, Runnable send) throws Exception {
+        // The sender's node also has sessions on its other event loops, which the stanza should not wake needlessly.
+        for (int i = 0; i < MEETING_LOOPS; i++) {
+            Peer.bind(cluster.node(0), cluster.loop(), BareJid.of("idle@" + TestCluster.DOMAIN), "r" + i);
+        }
         enabled(alice);
         for (Peer recipient : recipients) {
             if (recipient != alice) {
@@ -127,6 +131,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
         }
         String measured =
                 handOffs + " hand-offs, " + allocated + " bytes allocated, " + logBytes + " in the log; " + limit;
+        System.out.println("measured: " + measured);
         assertTrue(handOffs > 0 && handOffs <= limit.handOffs() + SCHEDULING_HAND_OFFS, measured);
         assertTrue(allocated > 0 && allocated <= limit.allocatedBytes(), measured);
         assertTrue(logBytes <= limit.logBytes(), measured);

@@ -29,4 +29,10 @@ public interface NodeReplicationStatus {
      * stanzas that are buffered for a failover.
      */
     void whenSafe(Endpoint endpoint, Runnable task);
+
+    /**
+     * Like {@link #whenSafe}, but covers only what the endpoint's own event loop has sent, and therefore wakes no other
+     * loop. Must be called on that loop.
+     */
+    void whenLoopIsSafe(Endpoint endpoint, Runnable task);
 }

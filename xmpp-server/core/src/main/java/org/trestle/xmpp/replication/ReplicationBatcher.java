@@ -28,6 +28,7 @@ final class ReplicationBatcher {
     private final Supplier<@Nullable Standby> standby;
     private final Runnable onSendFailed;
     private final TasksAwaitingStandbyAck unconfirmed;
+    private final ReplicationBarrier barrier;
     private List<ReplicaWriter> dirty = new ArrayList<>();
     private @Nullable ByteBuf batch;
     private boolean flushScheduled;
@@ -52,6 +53,13 @@ final class ReplicationBatcher {
         this.unconfirmed = unconfirmed;
         this.standby = standby;
         this.onSendFailed = onSendFailed;
+        // A round starts behind the loop's queued tasks, so that it covers their records and does not split the frame.
+        this.barrier = new ReplicationBarrier(onComplete -> loop.execute(() -> whenAllPeersAcknowledge(onComplete)));
+    }
+
+    /** Returns the barrier for the frames of this event loop. */
+    ReplicationBarrier barrier() {
+        return barrier;
     }
 
     EventLoop loop() {

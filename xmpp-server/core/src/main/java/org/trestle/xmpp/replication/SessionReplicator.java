@@ -347,6 +347,15 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         }
     }
 
+    @Override
+    public void whenLoopIsSafe(Endpoint endpoint, Runnable task) {
+        if (hasStandby()) {
+            batcher(endpoint.loop()).barrier().await(() -> endpoint.onLoop(() -> whenForwarded(endpoint, task)));
+        } else {
+            task.run();
+        }
+    }
+
     /**
      * Also waits for the endpoint's stanzas that are buffered for a recipient's failover. They exist only on this node, so
      * their sender must resend them if it continues on another node. Otherwise its later stanzas would overtake them.

@@ -21,6 +21,7 @@ import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
+import org.trestle.xmpp.endpoint.order.StanzaPath;
 import org.trestle.xmpp.session.SessionLifecycle.Connection;
 import org.trestle.xmpp.session.SessionLifecycle.Ownership;
 import org.trestle.xmpp.session.SessionLifecycle.Phase;
@@ -142,10 +143,11 @@ public final class ClientSession extends Endpoint {
         if (manager.isEnabled() && (!isOpen() || mayHaveFailedOver())) {
             return; // Ignore the stanza. It is not counted as handled, so the client will resend it.
         }
-        if (!isClosed()) {
-            handle(stanza);
+        if (!isClosed() && handle(stanza) == StanzaPath.ROOM_MESSAGE) {
+            manager.inbound().incrementForRoomMessage();
+        } else {
+            manager.inbound().increment();
         }
-        manager.inbound().increment();
     }
 
     /**
@@ -167,17 +169,18 @@ public final class ClientSession extends Endpoint {
         return lifecycle.connection() != Connection.ATTACHED;
     }
 
-    private void handle(Stanza stanza) {
+    /** Returns the path of the stanza, or null if it was refused or has to wait for an earlier one. */
+    private @Nullable StanzaPath handle(Stanza stanza) {
         Jid from = stanza.from();
         if (from != null && !from.equals(jid) && !from.equals(jid.bareJid())) {
             context().meters().invalidFrom();
             end(StreamError.of(
                     StreamError.Condition.INVALID_FROM,
                     "this stream belongs to " + jid + " and cannot send as " + from));
-            return;
+            return null;
         }
         Stanza addressed = stanza.to() == null && !(stanza instanceof Presence) ? stanza.withTo(jid.bareJid()) : stanza;
-        order.receive(addressed, inbound);
+        return order.receive(addressed, inbound);
     }
 
     private void dispatch(Stanza stanza) {

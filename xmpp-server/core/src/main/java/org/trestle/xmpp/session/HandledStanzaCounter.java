@@ -10,6 +10,9 @@ public interface HandledStanzaCounter {
     /** Counts the stanza that has just been handled. */
     void increment();
 
+    /** Like {@link #increment}, for a room message. It reaches its recipients only through the Raft log. */
+    void incrementForRoomMessage();
+
     /** Returns the sequence number of the stanza being handled. It is never 0, which stands for no number. */
     int sequenceNumber();
 

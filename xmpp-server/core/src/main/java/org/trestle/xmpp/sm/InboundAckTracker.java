@@ -56,6 +56,9 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         /** Runs {@code task} when the other nodes have acknowledged everything that this node has sent so far. */
         void afterBarrier(Runnable task);
 
+        /** Like {@link #afterBarrier}, but covers only what the session's own event loop has sent. */
+        void afterLoopBarrier(Runnable task);
+
         /**
          * Schedules the replication of the count of safely delivered stanzas, {@link InboundAckTracker#delivered()}, to
          * the standby node.
@@ -87,6 +90,9 @@ public final class InboundAckTracker implements HandledStanzaCounter {
     private int safe;
 
     private boolean barrierInProgress;
+
+    /** Whether a stanza beyond {@link #delivered} may have been passed to another event loop of this node. */
+    private boolean mayUseOtherLoops;
 
     /**
      * The sequence number of the client's last room message that was committed to the Raft log before the session moved
@@ -122,6 +128,16 @@ public final class InboundAckTracker implements HandledStanzaCounter {
 
     @Override
     public void increment() {
+        mayUseOtherLoops = true;
+        count();
+    }
+
+    @Override
+    public void incrementForRoomMessage() {
+        count();
+    }
+
+    private void count() {
         received++;
         if (host.isReplicated()) {
             advanceSafeCount();
@@ -199,7 +215,8 @@ public final class InboundAckTracker implements HandledStanzaCounter {
      * Raises the handled count that may be reported to the client, until it covers all received stanzas. It works in
      * rounds, each of which waits for acknowledgements from the other nodes. A round confirms that the stanzas handled
      * before it began have reached their recipients' nodes. It also confirms that the count from the previous round has
-     * reached the standby.
+     * reached the standby. That count and room messages leave from the session's own event loop, so a round that
+     * confirms nothing else does not wake the other loops.
      */
     private void advanceSafeCount() {
         if (barrierInProgress || safe == received - uncounted) {
@@ -208,18 +225,25 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         barrierInProgress = true;
         int count = received - uncounted;
         int replicatedCount = delivered;
-        pendingCommits.whenSettled(() -> host.afterBarrier(() -> {
-            barrierInProgress = false;
-            if (host.isSuperseded()) {
-                // This node no longer serves the session, so Raft commits may have failed unnoticed. Acknowledge
-                // nothing, so that the client resends these stanzas.
-                return;
-            }
-            boolean withoutReplica = !host.isReplicated() || !host.hasStandby();
-            raiseCounts(withoutReplica ? count : replicatedCount, count);
-            answer();
-            advanceSafeCount();
-        }));
+        Runnable completion = () -> completeRound(count, replicatedCount);
+        pendingCommits.whenSettled(
+                mayUseOtherLoops ? () -> host.afterBarrier(completion) : () -> host.afterLoopBarrier(completion));
+    }
+
+    private void completeRound(int count, int replicatedCount) {
+        barrierInProgress = false;
+        if (host.isSuperseded()) {
+            // This node no longer serves the session, so Raft commits may have failed unnoticed. Acknowledge nothing,
+            // so
+            // that the client resends these stanzas.
+            return;
+        }
+        // The round has not confirmed the stanzas that have arrived since it began.
+        mayUseOtherLoops &= count != received - uncounted;
+        boolean withoutReplica = !host.isReplicated() || !host.hasStandby();
+        raiseCounts(withoutReplica ? count : replicatedCount, count);
+        answer();
+        advanceSafeCount();
     }
 
     private void raiseCounts(int newSafe, int newDelivered) {

@@ -538,6 +538,11 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     }
 
     @Override
+    public void afterLoopBarrier(Runnable task) {
+        context.replication().whenLoopIsSafe(session, task);
+    }
+
+    @Override
     public void deliveredCountChanged() {
         replication.countsChanged();
     }

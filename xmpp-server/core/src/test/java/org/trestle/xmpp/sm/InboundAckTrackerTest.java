@@ -26,6 +26,7 @@ final class InboundAckTrackerTest {
         boolean hasStandby = true;
         boolean superseded;
         int replicatedCounts;
+        int nodeBarriers;
 
         @Override
         public void execute(Runnable task) {
@@ -54,6 +55,12 @@ final class InboundAckTrackerTest {
 
         @Override
         public void afterBarrier(Runnable task) {
+            nodeBarriers++;
+            barriers.add(task);
+        }
+
+        @Override
+        public void afterLoopBarrier(Runnable task) {
             barriers.add(task);
         }
 
@@ -105,6 +112,27 @@ final class InboundAckTrackerTest {
         assertEquals(1, tracker.delivered());
         completeBarrier();
         assertEquals(3, tracker.delivered());
+    }
+
+    @Test
+    void onlyADirectStanzaNeedsABarrierOfAllEventLoops() {
+        tracker.incrementForRoomMessage();
+        completeAllBarriers();
+        assertEquals(0, host.nodeBarriers);
+
+        receive(1);
+        completeAllBarriers();
+        assertEquals(1, host.nodeBarriers, "the round that confirms the count stays on the session's loop");
+
+        tracker.incrementForRoomMessage();
+        receive(1);
+        tracker.incrementForRoomMessage();
+        completeBarrier();
+        assertEquals(2, host.nodeBarriers, "the direct stanza has arrived during the previous round");
+        receive(1);
+        completeAllBarriers();
+        assertEquals(3, host.nodeBarriers);
+        assertTrue(tracker.isSettled());
     }
 
     @Test

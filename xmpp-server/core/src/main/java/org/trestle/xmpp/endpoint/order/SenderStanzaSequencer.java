@@ -111,20 +111,25 @@ public final class SenderStanzaSequencer {
         this.multiplexed = multiplexed;
     }
 
-    /** Handles a stanza that has just been received, now or as soon as it cannot overtake an earlier one. */
-    public void receive(Stanza stanza, Sender sender) {
+    /**
+     * Handles a stanza that has just been received, now or as soon as it cannot overtake an earlier one.
+     *
+     * @return the path on which the stanza was handled, or null if it has to wait
+     */
+    public @Nullable StanzaPath receive(Stanza stanza, Sender sender) {
         Queue<Deferred> queue = deferred;
         if (queue == null) {
             StanzaPath path = paths.pathOf(stanza, sender.addressOf(stanza), sender.priority());
             if (mayStart(stanza, path) && !awaitsFailover(stanza, path, sender)) {
                 handle(stanza, path, sender);
-                return;
+                return path;
             }
             queue = new ArrayDeque<>();
             deferred = queue;
         }
         CompletableFuture<Void> handled = new CompletableFuture<>();
         queue.add(new Deferred(stanza, sender, sender.defer(stanza, handled), handled, new ArrayList<>(0)));
+        return null;
     }
 
     /**
