@@ -121,6 +121,20 @@ final class ResumptionTest {
         assertTrue(bob.requests.isEmpty());
     }
 
+    @Test
+    void presenceOfSeveralSecondsSharesOneAcknowledgementRequest() throws Exception {
+        enabled(bob);
+        for (int second = 0; second < 5; second++) {
+            assertTrue(bob.requests.isEmpty(), "after " + second + " s");
+            alice.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
+            bob.expect();
+            cluster.timers.advance(RoutingAndSessionWiring.TICK);
+            cluster.settle();
+        }
+        assertNotNull(bob.requests.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        assertNull(bob.acknowledge(5));
+    }
+
     /** RFC 6120 4.9.3.16: the stream and its security context end, but the session survives. */
     @Test
     void aSessionSurvivesTheExpiryOfItsCertificate() throws Exception {

@@ -41,6 +41,12 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     private static final int ACK_REQUEST_BYTES = 64 * 1024;
 
     /**
+     * The number of ticks, of about a second each, for which the request to acknowledge only presence, room messages and
+     * responses is postponed. A request costs more than a delivery, so several stanzas should share one.
+     */
+    private static final int POSTPONED_ACK_TICKS = 4;
+
+    /**
      * If a client leaves an acknowledgement request unanswered for this long, the {@link SessionPushWakeupHook} is notified,
      * for example to send a push notification. This is much shorter than the timeout that disconnects the client.
      */
@@ -71,6 +77,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     private Mode mode;
     private volatile Duration timeout = Duration.ZERO;
     private boolean ackRequested;
+    private int postponedTicks;
     private boolean resending;
     private boolean silent;
     private volatile @Nullable PushHibernatedSessionState sleep;
@@ -235,6 +242,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     @Override
     public void requestAck() {
         ackRequested = true;
+        postponedTicks = 0;
         ackRequestedAtNanos = context.nanos();
         bytesBeforeAckRequest = unacknowledged.bytes();
         session.stream().requestAcknowledgement();
@@ -262,10 +270,22 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
                     - context.limits().pingTimeout().toNanos();
             return overdue > 0 && !session.isReadingBacklog(bytesBeforeAckRequest, overdue);
         }
-        if (unacknowledged.size() > 0) {
+        if (unacknowledged.size() == 0) {
+            postponedTicks = 0;
+        } else if (postponedTicks++ >= POSTPONED_ACK_TICKS || needsPromptAck()) {
             requestAck();
         }
         return false;
+    }
+
+    /**
+     * Returns whether something depends on an early answer: a stanza would be rerouted if the session ended, a push
+     * notification may be due, or the session ends with its connection.
+     */
+    private boolean needsPromptAck() {
+        return !isResumable()
+                || unacknowledged.hasReroutableStanza()
+                || !shared.wakeup().sleepTimeout(session).isZero();
     }
 
     @Override

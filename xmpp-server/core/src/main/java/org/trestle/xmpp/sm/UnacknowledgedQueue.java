@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Queue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 
 /**
@@ -89,6 +91,17 @@ public final class UnacknowledgedQueue {
                 queue.add(sent);
             }
         }
+    }
+
+    /** Returns whether the queue has a request, or a message that does not come from a room. */
+    boolean hasReroutableStanza() {
+        for (SentStanza sent : queue) {
+            if ((sent.stanza() instanceof Message message && message.type() != Message.Type.GROUPCHAT)
+                    || (sent.stanza() instanceof Iq iq && iq.isRequest())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns the number of stanzas sent so far. */
