@@ -6,7 +6,6 @@ import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.cluster.impl.DefaultRaftMember;
 import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.protocol.AppendRequest;
-import io.atomix.protocols.raft.protocol.AppendResponse;
 import io.atomix.protocols.raft.protocol.PollRequest;
 import io.atomix.protocols.raft.storage.system.Configuration;
 import io.atomix.utils.concurrent.Scheduled;
@@ -66,8 +65,7 @@ final class AtomixLog implements ReplicatedLog {
     private final RaftMessageDispatcher handler;
     private final DiskSpaceGuard space;
     private final CommitNotifier commitNotifier;
-    private final AppendPipeline pipeline;
-    private final EarlyCommitNotifier earlyCommits;
+    private final AppendSender appendSender;
     private final LeaderPreference preference;
     private final LogStatusBuilder view;
     private final CommandBatcher batcher;
@@ -112,7 +110,8 @@ final class AtomixLog implements ReplicatedLog {
                         status().members().stream().map(LogStatus.Member::id).toList(),
                         () -> options.halt().halt(why)));
         AtomixStateMachineType type = new AtomixStateMachineType(replica);
-        avoidance = new LeadershipAvoidance(settings.tuning().election(), this::isWitness);
+        avoidance = new LeadershipAvoidance(
+                settings.tuning().election(), () -> topology.rank(self) == MemberTopology.LeaderRank.WITNESS);
         raft = RaftContextFactory.context(
                 settings, self, new RaftProtocolAdapter(this::send), type, topology, this::committed);
         commitNotifier = new CommitNotifier(raft, control, timers);
@@ -133,7 +132,10 @@ final class AtomixLog implements ReplicatedLog {
                 timers);
         leadershipTransfer = new LeadershipTransfer(raft, link, clock, timers, avoidance, topology);
         preference = new LeaderPreference(raft, topology, clock);
-        preVotes = new PreVotePolicy(raft, guards, clock, timers, abandoned, settings.tuning(), this::onStaleCandidate);
+        WitnessCandidacy candidacy =
+                new WitnessCandidacy(raft, topology, clock, avoidance, maintenance.election(), timers);
+        preVotes = new PreVotePolicy(
+                raft, guards, clock, timers, abandoned, settings.tuning(), candidacy::onStaleCandidate);
         handler = new RaftMessageDispatcher(
                 raft,
                 new RaftMessageDispatcher.Dependencies(
@@ -147,8 +149,12 @@ final class AtomixLog implements ReplicatedLog {
                         space,
                         options.halt(),
                         timers));
-        pipeline = new AppendPipeline(raft, topology, timers);
-        earlyCommits = new EarlyCommitNotifier(raft, topology, commitNotifier, handler::settled);
+        appendSender = new AppendSender(
+                raft,
+                link,
+                topology,
+                new AppendPipeline(raft, topology, timers),
+                new EarlyCommitNotifier(raft, topology, commitNotifier, handler::settled));
         view = new LogStatusBuilder(raft, handler, clock, replica, link, leadershipTransfer, timers);
         link.attach(raft, handler::serve);
         loss.attach(raft);
@@ -193,54 +199,12 @@ final class AtomixLog implements ReplicatedLog {
 
     private <T> CompletableFuture<T> send(MemberId to, Object message, Class<T> answer) {
         if (message instanceof AppendRequest request) {
-            return append(to, request).thenApply(answer::cast);
+            return appendSender.send(to, request).thenApply(answer::cast);
         }
         return message instanceof PollRequest && avoidance.shouldSuppressPreVote(timers.nanos())
                 ? CompletableFuture.failedFuture(
                         new IllegalStateException("pre-vote suppressed because this node avoids leadership"))
                 : link.send(to, message, answer);
-    }
-
-    private CompletableFuture<AppendResponse> append(MemberId to, AppendRequest request) {
-        CompletableFuture<AppendResponse> response =
-                pipeline.track(to, request, link.send(to, request, AppendResponse.class));
-        if (request.entries().isEmpty()) {
-            return response;
-        }
-        // Flush the leader's own log in parallel with the followers' writes, instead of after their responses.
-        raft.getThreadContext().execute(this::flush);
-        if (topology.span(raft) == 0) {
-            return response;
-        }
-        // Atomix handles the response in a task of its own, which must have run before the notifier looks.
-        return response.whenComplete((answer, failure) ->
-                raft.getThreadContext().execute(() -> raft.getThreadContext().execute(earlyCommits::update)));
-    }
-
-    private void flush() {
-        if (!closed) {
-            raft.getLogWriter().flush();
-            earlyCommits.update();
-        }
-    }
-
-    private boolean isWitness() {
-        return topology.rank(self) == MemberTopology.LeaderRank.WITNESS;
-    }
-
-    /** A witness may be the only survivor with the newest entries. It then leads until another member has them. */
-    private void onStaleCandidate() {
-        long term = raft.getTerm();
-        if (isWitness()) {
-            // A member that has the same entries may already be standing.
-            raft.getThreadContext()
-                    .schedule(Duration.ofNanos(topology.span(raft)).plus(LeaderLossDetector.TURN), () -> {
-                        if (raft.getTerm() == term && clock.leaderSilence(timers.nanos()) == Long.MAX_VALUE) {
-                            avoidance.standNow();
-                            maintenance.election().fire();
-                        }
-                    });
-        }
     }
 
     CompletableFuture<Void> start(Start start) {

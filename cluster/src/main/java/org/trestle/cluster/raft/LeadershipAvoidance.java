@@ -40,7 +40,11 @@ final class LeadershipAvoidance {
     }
 
     boolean isOn() {
-        return on || witness.getAsBoolean();
+        return on || isWitness();
+    }
+
+    boolean isWitness() {
+        return witness.getAsBoolean();
     }
 
     /** Notes that a leader was elected, so the next pre-vote belongs to a new election. */
@@ -66,7 +70,7 @@ final class LeadershipAvoidance {
 
     /** Returns whether this node, which is the leader, should transfer leadership now. */
     boolean shouldTransfer(long now) {
-        long retryNanos = witness.getAsBoolean() ? WITNESS_RETRY_NANOS : TRANSFER_RETRY_NANOS;
+        long retryNanos = isWitness() ? WITNESS_RETRY_NANOS : TRANSFER_RETRY_NANOS;
         if (!isOn() || (transferred && now - transferredAt < retryNanos)) {
             return false;
         }

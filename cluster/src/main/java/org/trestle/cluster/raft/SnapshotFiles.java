@@ -20,8 +20,12 @@ import org.trestle.cluster.log.StateMachine;
 final class SnapshotFiles extends SnapshotStore {
     private static final String UNFINISHED = ".part";
 
-    /** The log grows to at most this size while other members may need it, and to at most the free disk space. */
-    private static final long MAX_RETAINED_LOG_BYTES = 1L << 30;
+    /**
+     * The log grows to at most this size while other members may need it, and to at most the free disk space. Atomix keeps
+     * a buffer of a sixth of each segment, so these buffers then fill an eighth of the heap.
+     */
+    private static final long MAX_RETAINED_LOG_BYTES =
+            Math.min(1L << 30, Runtime.getRuntime().maxMemory() / 4 * 3);
 
     private final AtomicLong receivedBytes = new AtomicLong();
     private final RaftStorage storage;
