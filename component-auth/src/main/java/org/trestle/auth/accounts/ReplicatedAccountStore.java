@@ -9,14 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.Credentials;
@@ -41,8 +37,6 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
 
     static final String TABLE = "users";
 
-    private static final Logger LOG = LoggerFactory.getLogger(ReplicatedAccountStore.class);
-
     private final Tables tables;
     private final KeyDerivation derivation;
     private final AccountData accountData;
@@ -55,6 +49,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     private final ExternalAccountStore external;
     private final IdentityLinkStore identityLinks;
     private final DevicePasswordStore devicePasswords;
+    private final AccountUpdates updates;
     private final IntSupplier featureLevel;
 
     public ReplicatedAccountStore(Tables tables, KeyDerivation derivation) {
@@ -103,6 +98,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         this.identityLinks = new IdentityLinkStore(tables);
         this.devicePasswords = new DevicePasswordStore(tables, derivation, clock);
         this.revocations = new CredentialRevocations(tables);
+        this.updates = new AccountUpdates(tables, derivation, revocations);
         this.missingKeys = new AccountsWithoutScramKeyCounter(tables);
         this.tokens = new FastTokenStore(tables, this, this::isTemporary, clock);
     }
@@ -190,85 +186,38 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
 
     @Override
     public CompletionStage<Void> passwd(String jid, String password) {
-        return passwd(jid, password, key -> revocations.revokeAll(Change.of(), key));
+        return updates.passwd(jid, password, key -> revocations.revokeAll(Change.of(), key));
     }
 
     @Override
     public CompletionStage<Void> passwd(String jid, String password, Change also) {
-        return passwd(jid, password, key -> revocations.revokeAll(Change.of().add(also), key));
+        return updates.passwd(
+                jid, password, key -> revocations.revokeAll(Change.of().add(also), key));
     }
 
     @Override
     public CompletionStage<Void> changeOwnPassword(String jid, String password, LoginCredential requester) {
-        return passwd(jid, password, key -> revocations.revokeOthers(Change.of(), key, requester));
+        return updates.passwd(jid, password, key -> revocations.revokeOthers(Change.of(), key, requester));
     }
 
     @Override
     public CompletionStage<Void> passwdKeepingSessions(String jid, String password) {
-        return passwd(jid, password, key -> FastTokenStore.revokeAll(Change.of(), tables, key));
-    }
-
-    /** @param revocation starts the change with the account's revocations, or returns null to refuse it */
-    private CompletionStage<Void> passwd(
-            String jid, String password, Function<String, Change.@Nullable Builder> revocation) {
-        return withRow(jid, row -> {
-            if (external.activeLink(row.key()) != null) {
-                return failed(
-                        ErrorCategory.CONFLICT,
-                        "the LDAP directory manages the password of " + row.key() + "; change it there");
-            }
-            if (identityLinks.isLinked(row.key())) {
-                // Otherwise, a device could give itself a password that outlasts its revocation.
-                return failed(
-                        ErrorCategory.CONFLICT,
-                        row.key() + " signs in at the OpenID provider and has only device passwords, which the page"
-                                + " /devices issues; \"xmpp oidc unlink " + row.key() + "\" makes it a local account");
-            }
-            boolean admin = AccountRow.decode(row).admin();
-            return keys(derivation, password).thenCompose(keys -> {
-                Change.Builder change = revocation.apply(row.key());
-                return change == null
-                        ? failed("this device has been logged out; log in again")
-                        : replace(row, new AccountRow(admin, keys), external.unlink(change, row.key()));
-            });
-        });
+        return updates.passwd(jid, password, key -> FastTokenStore.revokeAll(Change.of(), tables, key));
     }
 
     @Override
     public CompletionStage<Void> admin(String jid, boolean admin) {
-        return withRow(jid, row -> replace(row, new AccountRow(admin, keys(row))));
+        return updates.admin(jid, admin);
     }
 
     @Override
     public CompletionStage<Void> expireAt(String jid, Instant expiry) {
-        return withRow(
-                jid,
-                row -> updateStatus(
-                        row,
-                        now -> new AccountStatus(
-                                now.disabled(), AccountStatus.guest(expiry).expiry(), now.suspended())));
+        return updates.expireAt(jid, expiry);
     }
 
     @Override
     public CompletionStage<Void> enable(String jid, boolean enabled) {
-        return withRow(
-                jid, row -> updateStatus(row, now -> new AccountStatus(!enabled, now.expiry(), now.suspended())));
-    }
-
-    private CompletionStage<Void> updateStatus(Row account, UnaryOperator<AccountStatus> change) {
-        String key = account.key();
-        Row accountStatus = tables.get(AccountStatus.TABLE, key);
-        AccountStatus changed = change.apply(AccountStatus.decode(accountStatus));
-        long expected = accountStatus == null ? Change.ABSENT : accountStatus.version();
-        if (!changed.equals(AccountStatus.DEFAULT)) {
-            Change.Builder write = Change.of().put(AccountStatus.TABLE, key, changed.encode(), expected);
-            return written(key, (changed.disabled() ? revocations.revokeAll(write, key) : write).build());
-        }
-        return accountStatus == null
-                ? CompletableFuture.completedFuture(null)
-                : written(
-                        key,
-                        Change.of().delete(AccountStatus.TABLE, key, expected).build());
+        return updates.enable(jid, enabled);
     }
 
     @Override
@@ -284,15 +233,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
 
     @Override
     public CompletionStage<Void> del(String jid) {
-        return withRow(
-                jid,
-                row -> accountData.deleteExcess(row.key()).thenCompose(rest -> {
-                    Change.Builder change = Change.of().delete(TABLE, row.key(), row.version());
-                    rest.forEach(owned -> change.delete(owned.table(), owned.key()));
-                    return confirmed(
-                            row.key(),
-                            DeletedAccountTombstones.commitDeletion(tables, change.build(), List.of(row.key())));
-                }));
+        return updates.del(jid);
     }
 
     @Override
@@ -393,40 +334,12 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
 
     @Override
     public CompletionStage<Void> addKey(String jid, String passwordVersion, ScramKey key) {
-        return withRow(jid, row -> {
-            AccountRow account = AccountRow.decode(row);
-            List<ScramKey> keys = new ArrayList<>(account.keys().all());
-            if (account.keys().of(key.hash()) != null
-                    || keys.stream().noneMatch(each -> each.version().equals(passwordVersion))) {
-                return failed(ErrorCategory.CONFLICT, "the keys of " + jid + " have changed since the login");
-            }
-            keys.add(key);
-            return replace(row, new AccountRow(account.admin(), ScramKeys.from(keys)));
-        });
+        return updates.addKey(jid, passwordVersion, key);
     }
 
     @Override
     public void addMissingKeys(String jid, String password) {
-        Row row = tables.get(TABLE, jid);
-        if (row == null) {
-            return;
-        }
-        AccountRow account = AccountRow.decode(row);
-        ScramKeys current = keys(row);
-        // Verify the password against the current keys before deriving more keys from it. The account's password may
-        // have been changed since the login.
-        derivation
-                .matches(current, password)
-                .thenCompose(matches -> matches
-                        ? derivation
-                                .complete(current, password)
-                                .thenCompose(keys -> replace(row, new AccountRow(account.admin(), keys)))
-                        : CompletableFuture.<Void>completedFuture(null))
-                .whenComplete((done, failed) -> {
-                    if (failed != null) { // The next login with this password makes another attempt to store the keys.
-                        LOG.debug("cannot yet store the missing keys of {}: {}", jid, failed.getMessage());
-                    }
-                });
+        updates.addMissingKeys(jid, password);
     }
 
     @Override
@@ -481,52 +394,6 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         });
     }
 
-    private interface RowWork {
-        CompletionStage<Void> on(Row row);
-    }
-
-    private CompletionStage<Void> withRow(String jid, RowWork work) {
-        String key;
-        try {
-            key = CredentialNormalizer.bareJid(jid);
-        } catch (IllegalArgumentException notValid) {
-            return failed(String.valueOf(notValid.getMessage()));
-        }
-        Row row = tables.get(TABLE, key);
-        if (row == null) {
-            return failed(ErrorCategory.MISSING, "there is no account " + key + "; to see them, type: xmpp user list");
-        }
-        try {
-            return work.on(row);
-        } catch (IllegalStateException unreadable) {
-            return failed(String.valueOf(unreadable.getMessage()));
-        }
-    }
-
-    private CompletionStage<Void> replace(Row row, AccountRow account) {
-        return replace(row, account, Change.of());
-    }
-
-    private CompletionStage<Void> replace(Row row, AccountRow account, Change.Builder change) {
-        change.put(TABLE, row.key(), account.encode(AccountIdentity.of(row)), row.version());
-        return written(
-                row.key(),
-                AlternateScramKeyStore.write(change, row.key(), account.keys(), tables)
-                        .build());
-    }
-
-    private CompletionStage<Void> written(String key, Change change) {
-        return confirmed(key, tables.commit(change));
-    }
-
-    private CompletionStage<Void> confirmed(String key, CompletionStage<Tables.Outcome> commit) {
-        return commit.thenCompose(outcome -> outcome.applied()
-                ? tables.awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS).exceptionally(lost -> null)
-                : failed(
-                        ErrorCategory.BUSY,
-                        "account " + key + " was changed by somebody else at the same moment; try again"));
-    }
-
     /** Waits until all nodes have the account, because the caller may log in at any node next. */
     private CompletionStage<Account> awaitAppliedEverywhere(Account added) {
         return tables.awaitAppliedEverywhere().handle((done, lost) -> added);
@@ -557,7 +424,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         return "account " + jid + " exists already; to change its password, type: xmpp user passwd " + jid;
     }
 
-    private static <T> CompletionStage<T> failed(String message) {
+    static <T> CompletionStage<T> failed(String message) {
         return failed(ErrorCategory.INVALID, message);
     }
 
