@@ -134,10 +134,11 @@ public final class CredentialRevocations {
         return change.build();
     }
 
-    /** Adds the revocation of all credentials and FAST tokens of an account to a change. */
+    /** Adds the revocation of all credentials, FAST tokens and browser sessions of an account to a change. */
     Change.Builder revokeAll(Change.Builder change, String jid) {
         Row row = tables.get(TABLE, jid);
         write(change, jid, row, RevocationRecord.decode(row).withAllExcept(""));
+        DevicePasswordStore.revokeExpiring(change, tables, jid);
         return FastTokenStore.revokeAll(change, tables, jid);
     }
 

@@ -160,6 +160,16 @@ public final class DevicePasswordStore {
         tables.rows(TABLE, jid + "/").forEach(row -> change.delete(TABLE, row.key()));
     }
 
+    /** Adds the revocation of the passwords that expire. Each is a browser's login, which no user has chosen to save. */
+    static void revokeExpiring(Change.Builder change, Tables tables, String jid) {
+        for (Row row : tables.rows(TABLE, jid + "/")) {
+            DevicePassword password = decode(row);
+            if (password != null && password.expiry() != null) {
+                change.delete(TABLE, row.key());
+            }
+        }
+    }
+
     public boolean isEmpty() {
         return tables.size(TABLE) == 0;
     }

@@ -18,6 +18,7 @@ import org.trestle.auth.keys.ClusterKey;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.BoundedExecutors;
+import org.trestle.cluster.budget.ConcurrencyLimiter;
 import org.trestle.cluster.budget.HandlerPolicy;
 import org.trestle.cluster.budget.KeyedRateLimiter;
 import org.trestle.cluster.budget.LimitedRate;
@@ -61,6 +62,7 @@ final class SignInRoute implements HttpRoute {
     private final EncryptedCookie pendingCookie;
     private final KeyedRateLimiter requests;
     private final Executor executor = BoundedExecutors.create("oidc-sign-in", THREADS, MAX_QUEUED);
+    private final ConcurrencyLimiter inProgress = new ConcurrencyLimiter(MAX_QUEUED / 2);
 
     SignInRoute(
             ProviderMonitor providers,
@@ -124,7 +126,8 @@ final class SignInRoute implements HttpRoute {
     }
 
     private CompletionStage<HttpRouteResponse> run(HttpRequest request, String destination, Step step) {
-        if (!requests.tryAcquire(request.peer().network())) {
+        String network = request.peer().network();
+        if (!requests.tryAcquire(network) || !inProgress.tryAcquire(network)) {
             return HttpRoute.now(failed(
                     request, destination, new SignInFailure(Reason.BUSY, "too many sign-ins from this network")));
         }
@@ -140,6 +143,7 @@ final class SignInRoute implements HttpRoute {
                                 new SignInFailure(Reason.BUSY, String.valueOf(failure.getMessage()), failure));
                     }
                 })
+                .whenComplete((response, failure) -> inProgress.release(network))
                 .exceptionally(failure -> {
                     boolean full = FailureCauses.cause(failure) instanceof RejectedExecutionException;
                     if (!full) {

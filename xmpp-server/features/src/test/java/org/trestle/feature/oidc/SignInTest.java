@@ -14,21 +14,26 @@ import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.PlainJWT;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.keys.Hmac;
+import org.trestle.auth.scram.DevicePassword;
 import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.net.peer.ConnectionPeer;
 
 final class SignInTest extends SignInFixture {
@@ -204,6 +209,41 @@ final class SignInTest extends SignInFixture {
                             .code());
         }
         assertEquals(problem("off"), start("/join"));
+    }
+
+    @Test
+    void loggingOutAllDevicesEndsThePasswordsOfBrowsersButNotSavedOnes() throws Exception {
+        signIn("s1");
+        send(api, request("POST", "/api/sso/passwords", Map.of(), "{\"name\":\"Phone\"}"));
+        assertEquals(2, accounts.devicePasswordStore().list(ALICE).size());
+        done(accounts.revocations().revoke(ALICE, null));
+        assertEquals(
+                List.of("Phone"),
+                accounts.devicePasswordStore().list(ALICE).stream()
+                        .map(DevicePassword::name)
+                        .toList());
+    }
+
+    @Test
+    void oneNetworkCannotFillTheQueueOfSignIns() throws Exception {
+        Map<String, List<String>> answer = provider.authorize(start("/join"), "s1");
+        CompletableFuture<Void> providerAnswers = new CompletableFuture<>();
+        provider.beforeAnswer = providerAnswers::join;
+        List<CompletableFuture<HttpRouteResponse>> flood = new ArrayList<>();
+        try {
+            for (int i = 0; i < 150; i++) {
+                flood.add(second.answer(request("GET", SignInRoute.CALLBACK, answer, ""))
+                        .toCompletableFuture());
+            }
+            peer = ConnectionPeer.direct(new InetSocketAddress("127.0.0.2", 1));
+            flood.add(second.answer(request("GET", SignInRoute.START, Map.of(), ""))
+                    .toCompletableFuture());
+        } finally {
+            providerAnswers.complete(null);
+        }
+        String location = done(flood.get(150)).headers().toString();
+        assertTrue(location.contains(provider.issuer()), location);
+        done(CompletableFuture.allOf(flood.toArray(CompletableFuture<?>[]::new)));
     }
 
     @Test

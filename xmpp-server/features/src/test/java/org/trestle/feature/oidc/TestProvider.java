@@ -59,6 +59,8 @@ public final class TestProvider implements AutoCloseable {
     /** Answers every path that ends like this with status 503, unless it is null. */
     volatile @Nullable String failingPath;
 
+    volatile Runnable beforeAnswer = () -> {};
+
     /** Whether refusals of a refresh request have no body, as with Glewlwyd. */
     volatile boolean terse;
 
@@ -122,6 +124,7 @@ public final class TestProvider implements AutoCloseable {
 
     private void answer(HttpExchange exchange) throws IOException {
         String path = exchange.getRequestURI().getPath();
+        beforeAnswer.run();
         String failing = failingPath;
         try (exchange) {
             switch (failing != null && path.endsWith(failing) ? "" : path) {
