@@ -18,6 +18,7 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.feature.register.RegisterFeature;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** Tests XEP-0401, XEP-0379 and XEP-0445 on two servers. The operator's links and the landing page are in InvitationsIT. */
 final class InvitationsTest extends RealServers {
@@ -171,6 +172,22 @@ final class InvitationsTest extends RealServers {
             assertEquals("item-not-found", preauth(guesser, "guess" + i));
         }
         assertEquals("resource-constraint", preauth(guesser, "another"));
+    }
+
+    @Test
+    void theOpenLinksOfAUserAreLimitedOnAllNodes() throws Exception {
+        // An administrator has no rate limit, and so can create the links of several days at once.
+        await(ClusterWideSetting.flag("invitations_by_users").set(cluster.node(0).tables, true));
+        await(accounts.admin(ALICE, true));
+        Wire first = session(0, "alice");
+        for (int i = 1; i < 50; i++) {
+            assertContains(invite(first), "preauth=");
+        }
+        await(accounts.admin(ALICE, false));
+        Wire second = session(1, "alice");
+        assertContains(invite(second), "preauth=");
+        assertContains(invite(second), "you have too many open invitations");
+        assertContains(invite(session(0, "admin")), "preauth=");
     }
 
     private Wire session(int node, String name) throws IOException {

@@ -54,6 +54,9 @@ final class InvitationStore {
     /** Users may create no more links once there are this many, so that the operator always can. */
     private static final int MAX_INVITATIONS_FOR_USERS = MAX_INVITATIONS / 2;
 
+    /** The most open links of a user who is no administrator. The rate limit alone is per node, and ends with a restart. */
+    static final int MAX_INVITATIONS_PER_USER = 50;
+
     private static final int MAX_DELETIONS_PER_CHANGE = 200;
     private static final int TOKEN_BYTES = 16;
     private static final int ID_CHARS = 12;
@@ -151,6 +154,11 @@ final class InvitationStore {
             throw new AccountException(
                     ErrorCategory.BUSY, "the server has too many open invitations; an operator can revoke some");
         }
+        String inviter = invitation.contact();
+        if (inviter != null && !accounts.isAdmin(inviter) && hasUsedShare(inviter)) {
+            throw new AccountException(
+                    ErrorCategory.BUSY, "you have too many open invitations; wait until some are used or have expired");
+        }
         if (invitation.kind().createsAccount() && accounts.hasExternalSource(invitation.domain())) {
             throw new AccountException(
                     ErrorCategory.CONFLICT,
@@ -163,6 +171,14 @@ final class InvitationStore {
                     "account " + account + " exists already; \"xmpp user reset " + account
                             + "\" prints a link for a new password");
         }
+    }
+
+    /** A user may also have no more links than remain for all users, so that the largest consumers are refused first. */
+    private boolean hasUsedShare(String inviter) {
+        long own = tables.rows(TABLE).stream()
+                .filter(row -> inviter.equals(Invitation.decode(row).contact()) && usable(row, Duration.ZERO) != null)
+                .count();
+        return own >= Math.min(MAX_INVITATIONS_PER_USER, MAX_INVITATIONS_FOR_USERS - tables.size(TABLE));
     }
 
     /** Returns the link with this token, or null unless it can be used now. */
