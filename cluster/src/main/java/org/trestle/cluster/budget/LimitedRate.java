@@ -92,6 +92,11 @@ public enum LimitedRate {
             "Bytes of chat, presence and forwarded IQs per space, while more than 2 MiB of the call bridge's output is unacknowledged",
             "`policy-violation`."),
 
+    MEETING_DATA_BYTES(
+            new RateLimit(8L << 20, Duration.ofSeconds(16)),
+            "Requests of a principal to Jitsi Meet's services, such as polls. Each counts as its size, 1 KiB and the meeting's largest record, which it may rewrite. Each class of free identities may use four times as much.",
+            "`resource-constraint`."),
+
     // The store and federation.
     STORE_READ_BYTES(
             new RateLimit(16L << 20, Duration.ofSeconds(2)),

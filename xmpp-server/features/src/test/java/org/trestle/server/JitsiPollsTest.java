@@ -1,6 +1,7 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.Conference.enter;
 import static org.trestle.server.Conference.json;
 import static org.trestle.server.Conference.nick;
@@ -14,9 +15,11 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.budget.LimitedRate;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.json.Json;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 
@@ -105,6 +108,27 @@ final class JitsiPollsTest {
         sendToService(alice, "polls", answers("[true]")).expectError(Condition.BAD_REQUEST, POLLS);
         sendToService(alice, "polls", answers("[true,true]")).expectError(Condition.BAD_REQUEST, POLLS);
         sendToService(alice, "polls", jsonMessage(ASKED)).expectError(Condition.NOT_ALLOWED, POLLS);
+    }
+
+    @Test
+    void votesKeepTheirOrderAndAreChargedByTheSizeOfThePolls() throws Exception {
+        for (int poll = 1; poll <= 15; poll++) {
+            String large = ASKED.replace("p1", "p" + poll).replace("tea?", "x".repeat(3800));
+            sendToService(alice, "polls", jsonMessage(large));
+            json(alice, "polls");
+        }
+        int affordable = (int) (LimitedRate.MEETING_DATA_BYTES.limit().burst() / (15 * 3800));
+        for (int vote = 0; vote < affordable; vote++) {
+            sendToService(alice, "polls", answers(vote % 2 == 0 ? "[true,false]" : "[false,true]"));
+        }
+        int accepted = 0;
+        Stanza next = alice.expect();
+        for (; !next.isError(); next = alice.expect()) {
+            boolean first = accepted++ % 2 == 0;
+            assertEquals(List.of(first, !first), json(next).get("answers"));
+        }
+        assertTrue(accepted > affordable / 2, accepted + " votes were accepted");
+        assertTrue(next.children().toString().contains("resource-constraint"), next::toString);
     }
 
     private static Element speaks(String silence) {

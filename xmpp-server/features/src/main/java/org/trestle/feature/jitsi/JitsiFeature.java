@@ -65,8 +65,7 @@ public final class JitsiFeature implements Feature {
         rooms.rules(domain -> rules(installations, domain));
         TokenAccessPolicy tokens = new TokenAccessPolicy(context.services());
         context.route().filter(new UnauthorizedSenderFilter(installations, services, rooms, tokens));
-        JitsiServiceDispatcher dispatcher =
-                new JitsiServiceDispatcher(installations, rooms, services, context.router());
+        JitsiServiceDispatcher dispatcher = new JitsiServiceDispatcher(meetings, services, context.router());
         context.untilClosed(
                 installations.follow(() -> byDomain = rules(installations, tables, rooms, tokens, dispatcher)));
         context.markEssential(account -> installations.all().stream().anyMatch(each -> each.isServiceAccount(account)));

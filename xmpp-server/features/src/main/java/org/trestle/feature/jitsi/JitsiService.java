@@ -3,6 +3,7 @@ package org.trestle.feature.jitsi;
 import org.jspecify.annotations.Nullable;
 import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.xml.Element;
 
 /**
  * A service that accompanies meetings, such as polls or the lobby. One instance serves all installations. The package
@@ -28,6 +29,11 @@ public interface JitsiService {
      * not block.
      */
     default void handle(ParticipantServiceRequest request) {}
+
+    /** Returns whether the service drops this kind of message, which then costs its sender nothing. */
+    default boolean ignores(Element request) {
+        return false;
+    }
 
     /** Returns the rules that the service adds to meeting rooms. */
     default RoomRules inMeetings() {

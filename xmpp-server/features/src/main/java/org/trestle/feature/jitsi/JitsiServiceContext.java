@@ -1,6 +1,7 @@
 package org.trestle.feature.jitsi;
 
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.time.Timers;
@@ -24,6 +25,7 @@ public final class JitsiServiceContext {
     private final Rooms rooms;
     private final JitsiInstallations installations;
     private final ParticipantQuota quota = new ParticipantQuota();
+    private final List<MeetingData> allData = new CopyOnWriteArrayList<>();
 
     JitsiServiceContext(FeatureContext context, Rooms rooms, JitsiInstallations installations) {
         this.context = context;
@@ -62,7 +64,18 @@ public final class JitsiServiceContext {
     public MeetingData data(String name, MeetingData.Listener changed) {
         MeetingData data = new MeetingData(context.services().cluster().tables(), rooms, name, quota);
         context.untilClosed(data.follow(changed));
+        allData.add(data);
         return data;
+    }
+
+    /** Returns the size of the largest record that a service has stored for this meeting. */
+    int largestRecordBytes(BareJid room) {
+        int largest = 0;
+        for (MeetingData each : allData) {
+            byte[] value = each.get(room);
+            largest = Math.max(largest, value == null ? 0 : value.length);
+        }
+        return largest;
     }
 
     /** Like {@link #data}, for a JSON object. */

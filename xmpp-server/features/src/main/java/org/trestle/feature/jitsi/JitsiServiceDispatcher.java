@@ -1,7 +1,18 @@
 package org.trestle.feature.jitsi;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.budget.KeyedRateLimiter;
+import org.trestle.cluster.budget.LimitedRate;
+import org.trestle.cluster.budget.PrincipalClass;
+import org.trestle.cluster.budget.RequestCostLimiter;
 import org.trestle.feature.muc.Rooms;
 import org.trestle.feature.muc.model.Occupant;
 import org.trestle.protocol.jid.BareJid;
@@ -15,26 +26,42 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.order.StanzaPath;
+import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
 import org.trestle.xmpp.session.ClientSession;
 
 /**
  * Dispatches stanzas to the Jitsi services (such as polls or the lobby) that they are addressed to, and determines
  * which meeting each request is about.
+ *
+ * <p>A small request can rewrite a large record, so it is charged by the size of that record. This node handles one
+ * request per sender and per meeting at a time, because concurrent ones would conflict and be committed many times.
  */
 final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(JitsiServiceDispatcher.class);
+    private static final StanzaError NOT_IN_MEETING =
+            StanzaError.of(Condition.NOT_ACCEPTABLE, "you are not in a meeting");
     private static final String INFO = "http://jabber.org/protocol/disco#info";
     private static final String PING = "urn:xmpp:ping";
 
+    private static final int REQUEST_OVERHEAD_BYTES = 1024;
+    private static final int CLASS_TOTAL_FACTOR = 4;
+
+    private final JitsiServiceContext meetings;
+    private final KeyedRateLimiter rate;
+    private final AccountTaskQueue requestsByMeeting = new AccountTaskQueue();
     private final JitsiInstallations installations;
     private final Rooms rooms;
     private final List<JitsiService> services;
     private final StanzaRouter router;
 
-    JitsiServiceDispatcher(
-            JitsiInstallations installations, Rooms rooms, List<JitsiService> services, StanzaRouter router) {
-        this.installations = installations;
-        this.rooms = rooms;
+    JitsiServiceDispatcher(JitsiServiceContext meetings, List<JitsiService> services, StanzaRouter router) {
+        this.meetings = meetings;
+        this.rate = new KeyedRateLimiter(LimitedRate.MEETING_DATA_BYTES, meetings.timers()::nanos)
+                .withClassTotal(LimitedRate.MEETING_DATA_BYTES.limit().times(CLASS_TOTAL_FACTOR));
+        this.installations = meetings.installations();
+        this.rooms = meetings.rooms();
         this.services = services;
         this.router = router;
     }
@@ -62,6 +89,11 @@ final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler {
     @Override
     public boolean serves(String domain) {
         return installation(domain) != null && service(domain) != null;
+    }
+
+    @Override
+    public StanzaPath pathOf(Stanza stanza, Jid to) {
+        return stanza instanceof Message ? StanzaPath.ROOM_CHANGE : ServiceDomainStanzaHandler.super.pathOf(stanza, to);
     }
 
     @Override
@@ -103,14 +135,45 @@ final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler {
             return;
         }
         Element element = content.get(0);
-        BareJid room = room(element.attribute("room"), installation, sender);
-        Occupant occupant = room == null ? null : rooms.occupant(room, sender.id());
-        if (room == null || occupant == null) {
-            refuse(sender, message, StanzaError.of(Condition.NOT_ACCEPTABLE, "you are not in a meeting"));
+        if (service.ignores(element)) {
             return;
         }
-        service.handle(new ParticipantServiceRequest(
-                message, element, installation, room, occupant, reply -> reply(sender, reply)));
+        BareJid room = room(element.attribute("room"), installation, sender);
+        if (room == null) {
+            refuse(sender, message, NOT_IN_MEETING);
+            return;
+        }
+        long bytes = (long) REQUEST_OVERHEAD_BYTES + message.footprint() + meetings.largestRecordBytes(room);
+        if (sender.principal().type() != PrincipalClass.COMPONENT && !rate.tryAcquire(sender.principal(), bytes)) {
+            refuse(sender, message, StanzaError.of(Condition.RESOURCE_CONSTRAINT, RequestCostLimiter.REFUSAL));
+            return;
+        }
+        CompletionStage<Void> handled = requestsByMeeting.submit(room, sender.loop(), () -> {
+            List<CompletableFuture<?>> changes = new ArrayList<>();
+            Occupant occupant = sender.isClosed() ? null : rooms.occupant(room, sender.id());
+            if (occupant == null) {
+                refuse(sender, message, NOT_IN_MEETING);
+            } else {
+                service.handle(new ParticipantServiceRequest(
+                        message,
+                        element,
+                        installation,
+                        room,
+                        occupant,
+                        reply -> reply(sender, reply),
+                        change -> changes.add(change.toCompletableFuture())));
+            }
+            // The sender has already been told of a change that failed.
+            return CompletableFuture.allOf(changes.toArray(CompletableFuture<?>[]::new))
+                    .exceptionally(reported -> null);
+        });
+        sender.deferAckUntil(handled.exceptionally(failure -> {
+            if (!(FailureCauses.cause(failure) instanceof RejectedExecutionException)) {
+                LOG.error("a request to the Jitsi service {} failed: internal error", service.label(), failure);
+            }
+            refuse(sender, message, StanzaError.of(Condition.INTERNAL_SERVER_ERROR));
+            return null;
+        }));
     }
 
     /**

@@ -18,6 +18,7 @@ import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
  * @param element the first child of the message
  * @param room the meeting or breakout room that the request concerns; the sender is an occupant of it
  * @param reply sends a stanza back to the sender
+ * @param await makes the later stanzas of the sender, and the later requests about the room, wait for a change
  */
 public record ParticipantServiceRequest(
         Message message,
@@ -25,7 +26,8 @@ public record ParticipantServiceRequest(
         JitsiInstallation installation,
         BareJid room,
         Occupant sender,
-        Consumer<Stanza> reply) {
+        Consumer<Stanza> reply,
+        Consumer<CompletionStage<?>> await) {
 
     public void refuse(StanzaError reason) {
         Stanza error = reason.error(message);
@@ -43,9 +45,9 @@ public record ParticipantServiceRequest(
         return allowed;
     }
 
-    /** Replies with an error if the change is not committed. */
+    /** Replies with an error if the change is not committed. Must be called while the request is being handled. */
     public void reportFailure(CompletionStage<Boolean> change) {
-        change.whenComplete((written, failed) -> {
+        await.accept(change.whenComplete((written, failed) -> {
             if (failed != null) {
                 refuse(CommitFailureStanzaErrors.error(failed, "the cluster did not answer; try again"));
             } else if (!written) {
@@ -54,6 +56,6 @@ public record ParticipantServiceRequest(
                                 Condition.RESOURCE_CONSTRAINT,
                                 "nothing was stored: the meeting has ended, or you or the meeting have reached a storage limit"));
             }
-        });
+        }));
     }
 }

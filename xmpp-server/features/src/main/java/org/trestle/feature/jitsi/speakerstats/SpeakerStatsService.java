@@ -16,6 +16,7 @@ import org.trestle.feature.muc.model.RoomListener;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.protocol.xml.Element;
 
 /**
  * Accumulates how long each participant of a meeting has spoken. A client reports when its user becomes the dominant
@@ -75,11 +76,14 @@ public final class SpeakerStatsService implements JitsiService {
         return Objects.requireNonNull(meetings).timers().now().toEpochMilli();
     }
 
+    /** Ignores reports of facial expressions; clients work without them. */
+    @Override
+    public boolean ignores(Element request) {
+        return request.name().equals("faceLandmarks");
+    }
+
     @Override
     public void handle(ParticipantServiceRequest request) {
-        if (request.element().name().equals("faceLandmarks")) {
-            return; // Ignore reports of facial expressions; clients work without them.
-        }
         if (!request.element().name().equals(TYPE)) {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, "expected " + TYPE));
             return;
