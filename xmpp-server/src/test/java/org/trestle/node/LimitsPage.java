@@ -143,7 +143,7 @@ final class LimitsPage {
                 Each handler declares who may use it and its most expensive resource. Before the handler runs, the node charges that resource's
                 units to the sender's [allowance](#rates). The handler may refuse more senders than its rule does.
 
-                An IQ request is charged to its principal, and an HTTP request to its network. Components are exempt. Available presence, non-stanza
+                An IQ request is charged to its principal, and an HTTP request to its network. The class of call bridges is exempt. Available presence, non-stanza
                 elements and the end of a subscription are charged, but never refused. So are the responses to the server's own
                 requests, except that those of another server are dropped at its limit. Messages, directed presence, the HTTP
                 requests of an authenticated BOSH session, WebSocket upgrades and uploads cost no units; their connections and budgets limit them.

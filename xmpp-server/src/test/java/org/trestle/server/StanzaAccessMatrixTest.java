@@ -31,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.AnonymousUsernames;
+import org.trestle.auth.callbridge.Secret;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.LimitedRate;
@@ -108,6 +109,11 @@ final class StanzaAccessMatrixTest {
         Wire component = Wire.component(site.servers.get(0).components().get(0), "cb1", "secret-of-cb1");
         component.until("<handshake");
         senders.put(PrincipalClass.COMPONENT, new Sender(component, "cb1." + DOMAIN, null, false));
+        await(site.cluster.node(0).callBridges.gateways().add("irc", Secret.of("secret-of-irc")));
+        Wire gateway = Wire.component(site.servers.get(0).components().get(0), "irc", "secret-of-irc");
+        gateway.until("<handshake");
+        senders.put(PrincipalClass.GATEWAY, new Sender(gateway, "irc." + DOMAIN, null, false));
+
         Wire friend = site.available(0, "friend");
         for (Sender sender : senders.values()) {
             if (sender.subscribed()) {

@@ -2,6 +2,7 @@ package org.trestle.cluster.budget;
 
 import static org.trestle.cluster.budget.PrincipalClass.ACCOUNT;
 import static org.trestle.cluster.budget.PrincipalClass.COMPONENT;
+import static org.trestle.cluster.budget.PrincipalClass.GATEWAY;
 import static org.trestle.cluster.budget.PrincipalClass.REMOTE;
 import static org.trestle.cluster.budget.PrincipalClass.UNAUTHENTICATED;
 
@@ -25,8 +26,9 @@ public enum AccessRule {
             case EVERYONE -> true;
             case AUTHENTICATED -> type != UNAUTHENTICATED;
             case LOCAL -> type != UNAUTHENTICATED && type != REMOTE;
-            case REGISTERED -> type == ACCOUNT || type == COMPONENT;
-            case COMPONENTS, OPERATORS -> type == COMPONENT;
+            case REGISTERED -> type == ACCOUNT || type == GATEWAY || type == COMPONENT;
+            case COMPONENTS -> type == GATEWAY || type == COMPONENT;
+            case OPERATORS -> type == COMPONENT;
         };
     }
 

@@ -48,6 +48,11 @@ public final class Principal {
         return new Principal(PrincipalClass.COMPONENT, name);
     }
 
+    /** Returns a gateway. It relays what strangers on another network send, so it is limited like an account. */
+    public static Principal gateway(String domain) {
+        return new Principal(PrincipalClass.GATEWAY, domain);
+    }
+
     public static Principal unauthenticated(String network) {
         return new Principal(PrincipalClass.UNAUTHENTICATED, network, group("network", network));
     }

@@ -7,8 +7,11 @@ public enum PrincipalClass {
     GUEST(Priority.ANONYMOUS, "A guest account", "Its space and its network"),
     REMOTE(Priority.ANONYMOUS, "A user or service of another server", "Its registrable domain"),
     ACCOUNT(Priority.ACCOUNT, "A registered account, with all its sessions", "Nobody"),
-    COMPONENT(
-            Priority.RESERVED, "A call bridge, a gateway, the Jitsi focus, an operator or the server itself", "Nobody");
+    GATEWAY(
+            Priority.ACCOUNT,
+            "A gateway or another component that is not a call bridge, with all its contacts",
+            "Nobody"),
+    COMPONENT(Priority.RESERVED, "A call bridge, the Jitsi focus, an operator or the server itself", "Nobody");
 
     private static final int TOTAL_PERCENT_OF_FREE_IDENTITIES = 50;
 

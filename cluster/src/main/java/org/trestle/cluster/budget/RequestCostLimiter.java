@@ -18,7 +18,7 @@ public final class RequestCostLimiter {
                 .withClassTotal(LimitedRate.REQUEST_UNITS.limit().times(CLASS_TOTAL_FACTOR));
     }
 
-    /** Returns false, and charges nothing, if the request must be refused. Components act for many users and are exempt. */
+    /** Returns false, and charges nothing, if the request must be refused. Call bridges and the Jitsi focus act for many users, and are exempt. */
     public boolean tryCharge(Principal principal, RequestCost cost) {
         if (principal.type() == PrincipalClass.COMPONENT) {
             return true;

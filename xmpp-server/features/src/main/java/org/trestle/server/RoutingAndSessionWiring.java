@@ -196,6 +196,7 @@ final class RoutingAndSessionWiring {
                 dependencies.accounts(),
                 domains,
                 names::isComponent,
+                names::isGateway,
                 features::isInfrastructure,
                 new GuestAdmissionStore(services.cluster().tables())::spaceOf);
         memory = new SessionMemoryBudgets(dependencies.limits(), endpoints, priorities, dependencies.registry());

@@ -118,6 +118,11 @@ public record FeatureServices(
      */
     public JidPriorityClassifier priorities() {
         return new JidPriorityClassifier(
-                accounts, domains, componentNames()::isComponent, account -> false, guest -> null);
+                accounts,
+                domains,
+                componentNames()::isComponent,
+                componentNames()::isGateway,
+                account -> false,
+                guest -> null);
     }
 }

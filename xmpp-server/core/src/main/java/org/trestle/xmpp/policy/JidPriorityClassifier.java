@@ -19,11 +19,13 @@ public final class JidPriorityClassifier {
     private final Accounts accounts;
     private final Predicate<String> isLocalDomain;
     private final Predicate<String> isComponent;
+    private final Predicate<String> isGateway;
     private final Predicate<BareJid> isInfrastructure;
     private final Function<String, @Nullable String> spaceOfGuest;
 
     /**
-     * @param isComponent whether a domain belongs to a call bridge
+     * @param isComponent whether a domain belongs to a call bridge or a gateway
+     * @param isGateway whether a domain belongs to a gateway
      * @param isInfrastructure whether an account belongs to a program that calls depend on, such as the Jitsi focus
      * @param spaceOfGuest returns the ID of the space for which a guest account was created, or null
      */
@@ -31,11 +33,13 @@ public final class JidPriorityClassifier {
             Accounts accounts,
             Predicate<String> isLocalDomain,
             Predicate<String> isComponent,
+            Predicate<String> isGateway,
             Predicate<BareJid> isInfrastructure,
             Function<String, @Nullable String> spaceOfGuest) {
         this.accounts = accounts;
         this.isLocalDomain = isLocalDomain;
         this.isComponent = isComponent;
+        this.isGateway = isGateway;
         this.isInfrastructure = isInfrastructure;
         this.spaceOfGuest = spaceOfGuest;
     }
@@ -80,6 +84,9 @@ public final class JidPriorityClassifier {
     /** Returns the principal of an address that has this priority and is connected from this network. */
     public Principal principal(Jid address, Priority priority, String network) {
         String name = address.bare().toString();
+        if (priority == Priority.RESERVED && isGateway.test(address.domain())) {
+            return Principal.gateway(address.domain());
+        }
         if (priority == Priority.RESERVED) {
             return Principal.component(isLocalDomain.test(address.domain()) ? name : address.domain());
         }
