@@ -37,7 +37,9 @@ enum Abuse {
     PIPELINED_REQUESTS(Abuse::pipelineRequests, UNAUTHENTICATED),
     WEBSOCKET_PINGS(Abuse::floodWithPings, UNAUTHENTICATED),
     MALFORMED_REQUESTS(Abuse::sendMalformedRequests, UNAUTHENTICATED),
-    IDLE_CONNECTIONS(Abuse::holdIdleConnections, UNAUTHENTICATED);
+    IDLE_CONNECTIONS(Abuse::holdIdleConnections, UNAUTHENTICATED),
+    GATEWAY_FLOOD(ServiceAbuses::floodAsGateway, Identity.GATEWAY),
+    MEETING_FLOOD(ServiceAbuses::floodMeeting, ANONYMOUS);
 
     /** An account that is offline while hostile visitors write to it. */
     static final String OFFLINE_USER = "dave";

@@ -32,7 +32,7 @@ import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.deploy.HostileVisitor.Identity;
 
 /**
- * Hostile clients and a hostile server abuse three nodes with 256 MiB heaps while bystanders use every feature and an operator changes settings.
+ * Hostile clients, a hostile server and a hostile gateway abuse three nodes with 256 MiB heaps while bystanders use every feature and an operator changes settings.
  *
  * <p>The short form runs each {@link Abuse} once. With {@code -Dtrestle.rounds=N}, each abuse runs N times with each
  * identity that it applies to, and the nodes use the default lease and election timeout. {@code -Dtrestle.seed} selects
@@ -52,6 +52,10 @@ final class HostileClientsIT {
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
     private static final String LINK_CALL_ID = "770000031";
     private static final int LINK_GUESTS = 40;
+
+    /** A multiple of the number of identities of every abuse, so that each is selected equally often. */
+    private static final int IDENTITY_ROTATIONS = 6;
+
     private static final int MAX_LOG_LINES_PER_ROUND = 1_000;
 
     /** Covers what the bystanders leave behind, such as the history of their room and the time of their last login. */
@@ -65,6 +69,7 @@ final class HostileClientsIT {
     private final List<HostileVisitor.LinkGuest> linkGuests = new ArrayList<>();
     private TestCluster cluster;
     private int serverPort;
+    private String focusPassword;
 
     /** The abuse that is running, if they run one at a time. */
     private volatile String currentAbuse = "all abuses";
@@ -112,8 +117,13 @@ final class HostileClientsIT {
         }
 
         List<Future<?>> visits = new ArrayList<>();
-        HostileVisitor.Site site =
-                new HostileVisitor.Site(cluster.nodes(), serverPort, features.downloadPath(), linkGuests);
+        HostileVisitor.Site site = new HostileVisitor.Site(
+                cluster.nodes(), serverPort, features.downloadPath(), linkGuests, focusPassword);
+        try (HostileVisitor visitor = new HostileVisitor(Identity.GATEWAY, site, SEED)) {
+            visitor.connectAsGateway();
+            visitor.loginAsFocus();
+            visitor.loginAsParticipant();
+        }
         plan().forEach(visit -> visits.add(threads.submit(() -> run(visit, site))));
         Set<String> alarms = new TreeSet<>();
         Map<String, Delays> delaysByAbuse = new TreeMap<>();
@@ -215,13 +225,25 @@ final class HostileClientsIT {
                         "-");
     }
 
-    /** Adds a call bridge, spaces for the visitors, a hostile server, and a server that accepts connections but never answers. */
+    /** Adds a call bridge, a gateway, Jitsi Meet, spaces for the visitors, a hostile server, and a server that accepts connections but never answers. */
     private BystanderFeatures addFeatures() throws Exception {
         NodeProcess first = cluster.node(1);
         BridgeProcess bridge = closing.add(new BridgeProcess(first, "calls", "trestle.bridge.media = mesh", List.of()));
         bridge.start();
         first.command("space", "add", "Visitors", "--call-id", FeatureAbuses.CALL_ID);
         first.command("space", "add", "Link", "--call-id", LINK_CALL_ID);
+        first.commandWithInput(
+                HostileVisitor.PASSWORD + "\n",
+                "xmpp",
+                "component",
+                "add",
+                ServiceAbuses.GATEWAY,
+                "--secret-file",
+                "-");
+        first.command("xmpp", "component", "grant", ServiceAbuses.GATEWAY, "roster", "message");
+        focusPassword = find(
+                "focus@\\S+ has the password (\\S+)",
+                first.command("xmpp", "jitsi", "enable", ServiceAbuses.JITSI_DOMAIN));
         ServerSocket silent = closing.add(new ServerSocket(0, 1024, InetAddress.getByName("127.0.0.1")));
         first.command(
                 "xmpp",
@@ -296,7 +318,7 @@ final class HostileClientsIT {
     private static List<Visit> plan() {
         Random random = new Random(SEED);
         List<Visit> visits = new ArrayList<>();
-        int rotation = random.nextInt(Identity.values().length);
+        int rotation = random.nextInt(IDENTITY_ROTATIONS);
         List<Abuse> abuses = ABUSES.isEmpty()
                 ? List.of(Abuse.values())
                 : Stream.of(ABUSES.split(",")).map(Abuse::valueOf).toList();

@@ -1,6 +1,8 @@
 package org.trestle.deploy;
 
+import com.google.common.hash.Hashing;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -26,7 +28,8 @@ final class HostileVisitor implements AutoCloseable {
         LINK_GUEST,
         ACCOUNT,
         /** Another server with its subdomains. */
-        REMOTE
+        REMOTE,
+        GATEWAY
     }
 
     /**
@@ -34,8 +37,14 @@ final class HostileVisitor implements AutoCloseable {
      *
      * @param serverPort the nodes' port for other servers
      * @param downloadPath the path of an uploaded file
+     * @param focusPassword the password of Jitsi Meet's focus, which opens the visitors' meetings
      */
-    record Site(List<NodeProcess> nodes, int serverPort, String downloadPath, List<LinkGuest> linkGuests) {}
+    record Site(
+            List<NodeProcess> nodes,
+            int serverPort,
+            String downloadPath,
+            List<LinkGuest> linkGuests,
+            String focusPassword) {}
 
     record LinkGuest(String name, String password) {}
 
@@ -117,6 +126,34 @@ final class HostileVisitor implements AutoCloseable {
         return stream;
     }
 
+    /** Opens an authenticated component stream (XEP-0114). */
+    @SuppressWarnings("deprecation") // The protocol prescribes SHA-1.
+    RawClient connectAsGateway() throws IOException {
+        RawClient stream = connect(target, target.componentPort());
+        stream.write(
+                "<stream:stream xmlns='jabber:component:accept' xmlns:stream='http://etherx.jabber.org/streams' to='"
+                        + ServiceAbuses.GATEWAY + "." + TestCluster.DOMAIN + "'>");
+        String id = RawClient.attribute(stream.await("<stream:stream [^>]*>"), "id");
+        stream.write("<handshake>" + Hashing.sha1().hashString(id + PASSWORD, StandardCharsets.UTF_8) + "</handshake>");
+        stream.await("<handshake");
+        return stream;
+    }
+
+    RawClient loginAsFocus() throws IOException {
+        RawClient client = connectToClientPort();
+        client.login("auth." + ServiceAbuses.JITSI_DOMAIN, "focus", site.focusPassword());
+        return client;
+    }
+
+    /** Opens an anonymous session of Jitsi Meet on any node. All participants of this visitor are in one network. */
+    RawClient loginAsParticipant() throws IOException {
+        useOneAddress();
+        NodeProcess node = pick(site.nodes());
+        RawClient client = connect(node, node.clientPort());
+        client.login(ServiceAbuses.JITSI_DOMAIN, null, "");
+        return client;
+    }
+
     /** Opens a session of a local account, for what this visitor's own identity may not do. */
     RawClient loginAsAccomplice() throws IOException {
         RawClient client = connectToClientPort();
@@ -152,7 +189,7 @@ final class HostileVisitor implements AutoCloseable {
                 client.login(TestCluster.DOMAIN, guest.name(), guest.password());
             }
             case ACCOUNT -> client.login(TestCluster.DOMAIN, pick(ACCOUNTS), PASSWORD);
-            case UNAUTHENTICATED, REMOTE -> throw new IllegalStateException("this visitor has no credentials");
+            case UNAUTHENTICATED, REMOTE, GATEWAY -> throw new IllegalStateException("this visitor has no credentials");
         }
         return client;
     }
