@@ -38,6 +38,13 @@ public final class MembershipPolicy {
 
     /** Checks whether {@code self} may leave its cluster. */
     public static @Nullable String leave(List<Peer> peers, NodeId self, boolean force) {
+        List<Peer> others =
+                peers.stream().filter(peer -> !peer.id().equals(self)).toList();
+        if (!others.isEmpty()
+                && others.stream().allMatch(peer -> peer.placement().witness())) {
+            return "only a witness would remain, which can neither serve clients nor take over the leadership. Remove the "
+                    + "witness first: run \"xmpp cluster disable\" on it.";
+        }
         long remaining = voters(peers, self);
         if (remaining == 2 && !force) {
             return "two voters would remain, and then losing either stops the cluster. Join another node first, or "

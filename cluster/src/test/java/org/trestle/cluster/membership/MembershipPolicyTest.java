@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
 
 final class MembershipPolicyTest {
     private static final NodeId NEW = id(9);
@@ -41,6 +42,15 @@ final class MembershipPolicyTest {
             peers.add(peer(n, true));
         }
         return peers;
+    }
+
+    @Test
+    void theLastServerCannotLeaveItsClusterToAWitness() {
+        Peer witness = new Peer(
+                id(2), "n2", address(2), address(2), true, true, Duration.ZERO, false, new Placement("", true), null);
+        List<Peer> peers = List.of(peer(1, true), witness);
+        assertTrue(MembershipPolicy.leave(peers, id(1), true).contains("Remove the witness first"));
+        assertNull(MembershipPolicy.leave(peers, id(2), false));
     }
 
     @Test

@@ -167,7 +167,11 @@ public final class EngineSimulation {
         boolean whole = cluster.nodes.size() == alive.size();
         switch (random.nextInt(6)) {
             case 0 -> {
-                if (whole) {
+                // The node refuses to leave if only a witness would remain.
+                if (whole
+                        && alive.stream()
+                                .anyMatch(node -> node != one
+                                        && cluster.topology.rank(node.id) != MemberTopology.LeaderRank.WITNESS)) {
                     replace(one);
                 }
             }
