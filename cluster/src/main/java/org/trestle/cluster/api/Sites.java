@@ -13,8 +13,10 @@ public final class Sites {
     /** The table of the rows. They belong to one cluster, so backups do not restore them. */
     public static final String TABLE = "cluster";
 
+    /** The key of the row that names the preferred site. */
+    public static final String PREFERRED = "preferred-site";
+
     private static final String PLACEMENT = "placement/";
-    private static final String PREFERRED = "preferred-site";
     private static final String WITNESS = " witness";
 
     private final Tables tables;

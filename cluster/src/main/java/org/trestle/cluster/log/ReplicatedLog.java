@@ -70,6 +70,12 @@ public interface ReplicatedLog {
     /** Tells the log where its members are. Until then, it treats them as {@linkplain MemberTopology#FLAT equal}. */
     default void setTopology(MemberTopology topology) {}
 
+    /** Completes with the position of the last entry in this node's log. It needs no quorum. */
+    default CompletionStage<LastEntry> lastEntry() {
+        LogStatus status = status();
+        return CompletableFuture.completedFuture(new LastEntry(status.term(), status.commitIndex()));
+    }
+
     /** Returns the threads that block when the log's disk stalls. */
     default List<Thread> diskThreads() {
         return List.of();

@@ -9,6 +9,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.pki.ClusterCa;
 import org.trestle.cluster.pki.NodeIdentity;
+import org.trestle.cluster.takeover.TakeoverNotice;
 
 /**
  * The directories of a node's memberships: the current one, the one being prepared, and the one being discarded. A
@@ -35,7 +36,11 @@ public final class ClusterDataDirectorySwitcher {
      */
     public final Path copy;
 
+    /** The directory that keeps the identity and log that this node had in a cluster that a takeover has superseded. */
+    public final Path superseded;
+
     public ClusterDataDirectorySwitcher(Path data) {
+        superseded = data.resolve("cluster.superseded");
         current = data.resolve("cluster");
         next = data.resolve("cluster.new");
         former = data.resolve("cluster.old");
@@ -85,6 +90,16 @@ public final class ClusterDataDirectorySwitcher {
         crashes.before("second rename");
         if (!Files.exists(current)) {
             DurableFiles.rename(next, current);
+        }
+    }
+
+    /** Deletes {@link #former} after a join. A superseded log is kept, because it may have entries that no other has. */
+    void discardFormer() throws IOException {
+        if (TakeoverNotice.existsIn(former)) {
+            DurableFiles.deleteTree(superseded);
+            DurableFiles.rename(former, superseded);
+        } else {
+            DurableFiles.deleteTree(former);
         }
     }
 

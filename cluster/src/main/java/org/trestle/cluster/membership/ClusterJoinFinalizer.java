@@ -68,7 +68,7 @@ final class ClusterJoinFinalizer {
                                                 MembershipMetadataTable.TABLE,
                                                 MembershipMetadataTable.joiningKey(host.self()))
                                         .build()))
-                .work("join: clean", "", () -> DurableFiles.deleteTree(directories.former))
+                .work("join: clean", "", directories::discardFormer)
                 .work("join: done", "this node is a member and votes", () -> {
                     journal.clear();
                     host.notice(null);

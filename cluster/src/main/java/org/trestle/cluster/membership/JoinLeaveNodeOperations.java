@@ -16,6 +16,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory;
+import org.trestle.cluster.takeover.StaleStateGuard;
 import org.trestle.cluster.time.Timers;
 
 /**
@@ -89,6 +90,16 @@ public interface JoinLeaveNodeOperations {
 
     /** Starts this node as a cluster member, with the identity and log stored in {@code data/cluster}. */
     CompletionStage<Void> start(ReplicatedLogFactory.Start startMode);
+
+    /** Returns whether this node has a quorum and an epoch, even if it {@linkplain #refuseClients refuses clients}. */
+    boolean hasValidLease();
+
+    /** Sets whether this node stays out of service although it has a quorum, because its tables are incomplete. */
+    void refuseClients(boolean on);
+
+    /** Returns the guard of the current membership, or null while none is open. */
+    @Nullable
+    StaleStateGuard staleStateGuard();
 
     /** Returns the other members in the current Raft configuration. */
     Collection<NodeId> others();

@@ -205,7 +205,10 @@ final class JoinProcedure {
                 "join: hello",
                 "asking " + arguments.member() + " to be admitted",
                 () -> admitted(arguments).thenAcceptAsync(answer -> prepare(arguments, answer, entry), host.files()));
-        steps.then("join: stop", "stopping the stand-alone node", host::stop);
+        steps.then(
+                "join: stop",
+                arguments.expelled() ? "closing the log of the former cluster" : "stopping the stand-alone node",
+                host::stop);
         steps.work("join: rename", "", () -> directories.swap(directories.former, crashes));
         steps.work("join: commit", "", () -> journal.write(entry.after(SWAPPED)));
         return steps.end().thenCompose(swapped -> completion.finish(arguments.progress()));

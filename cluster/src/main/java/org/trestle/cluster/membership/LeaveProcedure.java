@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -209,11 +210,11 @@ final class LeaveProcedure {
                         "leave: rename",
                         "",
                         () -> exchange(directories, host.timers().now(), host.random(), crashes))
-                .work(
-                        "leave: commit",
-                        "",
-                        () -> journal.write(
-                                new MembershipJournal.Entry(MembershipJournal.Kind.LEAVE, SWAPPED, Map.of())))
+                .work("leave: commit", "", () -> {
+                    MembershipJournal.Entry confirmed = Objects.requireNonNull(journal.read());
+                    journal.write(confirmed.after(SWAPPED));
+                    host.refuseClients(TakeoverProcedure.isTakeover(confirmed));
+                })
                 .then(
                         "leave: open",
                         "starting as a stand-alone node",
@@ -241,7 +242,13 @@ final class LeaveProcedure {
      */
     CompletionStage<Void> restoreTables(Consumer<String> progress) {
         return new MembershipStepRunner(host.files(), crashes, progress)
-                .then("leave: serve", "", () -> host.awaitServing(SERVING_TIMEOUT))
+                .then(
+                        "leave: serve",
+                        "",
+                        () -> TakeoverProcedure.isTakeover(journal.read())
+                                ? MembershipStepRunner.poll(
+                                        host.timers(), RETRY_DELAY, SERVING_TIMEOUT, host::hasValidLease)
+                                : host.awaitServing(SERVING_TIMEOUT))
                 .then("leave: unload", "", () -> copy.restore(host.tables()))
                 .work("leave: clean", "", () -> {
                     DurableFiles.deleteTree(directories.left);
@@ -250,6 +257,7 @@ final class LeaveProcedure {
                 })
                 .work("leave: done", "this node left the cluster and runs alone", () -> {
                     journal.clear();
+                    host.refuseClients(false);
                     host.notice(null);
                     LOG.info("left the cluster; stand-alone as node={}", host.self());
                 })

@@ -26,6 +26,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.pki.InviteToken;
 import org.trestle.cluster.pki.StoredInvite;
+import org.trestle.cluster.takeover.StaleStateGuard;
 
 /**
  * Implements the operator's membership commands. A node runs one at a time, and every failure carries a message for the
@@ -50,6 +51,7 @@ public final class MembershipCommands implements Membership {
     private final ClusterJoinFinalizer completion;
     private final JoinProcedure joinProcedure;
     private final LeaveProcedure leaveProcedure;
+    private final TakeoverProcedure takeover;
     private final MembershipStatusQuery statusQuery;
     private final AtomicBoolean busy = new AtomicBoolean();
     private volatile @Nullable MembershipStatus reportedStatus;
@@ -64,6 +66,7 @@ public final class MembershipCommands implements Membership {
         this.completion = new ClusterJoinFinalizer(host, client, crashes);
         this.joinProcedure = new JoinProcedure(host, client, completion, crashes);
         this.leaveProcedure = new LeaveProcedure(host, client, crashes);
+        this.takeover = new TakeoverProcedure(host, leaveProcedure, crashes);
         this.statusQuery = new MembershipStatusQuery(host, client);
     }
 
@@ -130,16 +133,17 @@ public final class MembershipCommands implements Membership {
             return MembershipStepRunner.refuse(FailureCauses.describe(notAToken));
         }
         return exclusively(() -> {
+            boolean former = expelled() || isSuperseded();
             if (invited != null) {
-                return joinProcedure.join(member, invited, dropData, expelled(), progress);
+                return joinProcedure.join(member, invited, dropData, former, progress);
             }
             // Check for an earlier join through this member before looking up this node's certificate in the trust
             // bundle. A join that is in progress or finished needs no certificate, and the lookup could fail if the
             // certificate has changed since that join began.
-            CompletionStage<Void> existingJoin = expelled() ? null : joinProcedure.joinedThrough(member, progress);
+            CompletionStage<Void> existingJoin = former ? null : joinProcedure.joinedThrough(member, progress);
             return existingJoin != null
                     ? existingJoin
-                    : joinProcedure.join(member, trust.joinCredential(), dropData, expelled(), progress);
+                    : joinProcedure.join(member, trust.joinCredential(), dropData, former, progress);
         });
     }
 
@@ -205,6 +209,20 @@ public final class MembershipCommands implements Membership {
         return node.equals(host.self())
                 ? evacuate(force, progress)
                 : exclusively(() -> settled().thenCompose(asked -> removeOther(node, force, progress)));
+    }
+
+    /** Starts a new cluster from this node's log, once {@code prepare} has made the other survivors wait for it. */
+    CompletionStage<Void> takeOver(String site, Supplier<CompletionStage<Void>> prepare, Consumer<String> progress) {
+        return exclusively(() -> {
+            MembershipJournal.Entry unfinished = new MembershipJournal(host.data()).read();
+            if (expelled()
+                    || LeaveProcedure.isLeaving(unfinished)
+                    || (unfinished != null && unfinished.done().equals(JoinProcedure.SWAPPED))) {
+                return MembershipStepRunner.refuse("node " + host.name() + " is joining or leaving its cluster, so it "
+                        + "cannot take over. Stop it, and run the command on another node of this site.");
+            }
+            return prepare.get().thenCompose(prepared -> takeover.run(site, progress));
+        });
     }
 
     private CompletionStage<Void> leaving(LeaveProcedure.LeaveOptions leaveOptions) {
@@ -312,7 +330,7 @@ public final class MembershipCommands implements Membership {
      * Used after this node has lost contact with them.
      */
     public CompletionStage<Boolean> checkRemoved() {
-        if (busy.get() || expelled()) {
+        if (busy.get() || expelled() || isSuperseded()) {
             return CompletableFuture.completedFuture(expelled());
         }
         return queryStatus();
@@ -329,6 +347,11 @@ public final class MembershipCommands implements Membership {
             LOG.warn("{}", answer.notice());
             return true;
         });
+    }
+
+    private boolean isSuperseded() {
+        StaleStateGuard guard = host.staleStateGuard();
+        return guard != null && guard.supersession() != null;
     }
 
     private boolean expelled() {

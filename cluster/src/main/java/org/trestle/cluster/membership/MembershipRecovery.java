@@ -38,6 +38,11 @@ public final class MembershipRecovery {
         return afterLeave(directories, journal, unfinished, timers, random);
     }
 
+    /** Returns whether a takeover was interrupted before it had imported all tables into the new cluster. */
+    public static boolean isTakingOver(Path data) throws IOException {
+        return TakeoverProcedure.isTakeover(new MembershipJournal(data).read());
+    }
+
     private static ReplicatedLogFactory.Start afterJoin(
             ClusterDataDirectorySwitcher directories, MembershipJournal journal, MembershipJournal.Entry unfinished)
             throws IOException {

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,6 +20,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.pki.ClusterCa;
 import org.trestle.cluster.pki.StoredInvite;
+import org.trestle.cluster.takeover.StaleStateGuard;
 import org.trestle.cluster.transport.ClockSkewDetector;
 
 /**
@@ -56,6 +58,8 @@ public final class MembershipRequestHandler {
 
     private final JoinLeaveNodeOperations host;
     private final MemberRemover removal;
+    private volatile Function<byte[], CompletionStage<byte[]>> takeoverNotices =
+            request -> MembershipStepRunner.refuse("this node is starting");
 
     public MembershipRequestHandler(JoinLeaveNodeOperations host, CrashPoint crashes) {
         this.host = host;
@@ -67,11 +71,23 @@ public final class MembershipRequestHandler {
 
     /**
      * Returns whether this node accepts connections from non-members. It does while an invitation exists. It also does
-     * while any removal is recorded, because the removed node may still connect to learn that it was removed.
+     * while any removal is recorded, because the removed node may still connect to learn that it was removed. In a
+     * cluster with several sites, it always does, because the notice of a takeover comes from a non-member.
      */
     public boolean expectsNonMembers() {
+        StaleStateGuard guard = host.staleStateGuard();
         return !MembershipMetadataTable.invitations(host.tables()).isEmpty()
-                || !MembershipMetadataTable.removed(host.tables()).isEmpty();
+                || !MembershipMetadataTable.removed(host.tables()).isEmpty()
+                || (guard != null && guard.expectsNotices());
+    }
+
+    /** Sets the handler of {@link TakeoverNotice#SUBJECT}. */
+    public void onTakeoverNotice(Function<byte[], CompletionStage<byte[]>> handler) {
+        takeoverNotices = handler;
+    }
+
+    public CompletionStage<byte[]> handleTakeoverNotice(byte[] request) {
+        return takeoverNotices.apply(request);
     }
 
     /**

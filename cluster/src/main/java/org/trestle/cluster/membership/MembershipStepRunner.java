@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -82,6 +83,19 @@ final class MembershipStepRunner {
         CompletableFuture<Void> over = new CompletableFuture<>();
         timers.after(pause, () -> over.complete(null));
         return over;
+    }
+
+    /** Completes when the condition holds, and fails if it does not within the timeout. */
+    static CompletionStage<Void> poll(Timers timers, Duration pause, Duration timeout, BooleanSupplier condition) {
+        return retry(
+                timers,
+                pause,
+                timeout,
+                () -> condition.getAsBoolean()
+                        ? CompletableFuture.<Void>completedStage(null)
+                        : CompletableFuture.<Void>failedStage(
+                                new RetryLaterException("no progress for " + timeout.toSeconds() + " s")),
+                failure -> true);
     }
 
     /** Retries after a pause for as long as {@code retryable} accepts the failure and the timeout has not expired. */

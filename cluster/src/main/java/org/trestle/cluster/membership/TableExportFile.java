@@ -2,6 +2,7 @@ package org.trestle.cluster.membership;
 
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,20 +57,31 @@ final class TableExportFile {
      *     cluster
      */
     void save(Tables tables, Iterable<String> names, @Nullable LatestStoreWritePosition head) throws IOException {
+        save(List.of(), tables, names, head);
+    }
+
+    /** Also writes {@code metadata}, which are rows of the new cluster's {@link MembershipMetadataTable}. */
+    void save(List<Row> metadata, Tables tables, Iterable<String> names, @Nullable LatestStoreWritePosition head)
+            throws IOException {
         DurableFiles.write(
                 file,
                 to -> FORMAT.write(to, out -> {
                     out.writeInt(MAGIC);
+                    write(out, metadata);
                     for (String table : names) {
-                        for (Row row : exported(tables, table, head)) {
-                            out.writeBoolean(true);
-                            out.writeUTF(row.table());
-                            out.writeUTF(row.key());
-                            VersionedEncoding.bytes(out, row.value());
-                        }
+                        write(out, exported(tables, table, head));
                     }
                     out.writeBoolean(false);
                 }));
+    }
+
+    private static void write(DataOutputStream out, List<Row> rows) throws IOException {
+        for (Row row : rows) {
+            out.writeBoolean(true);
+            out.writeUTF(row.table());
+            out.writeUTF(row.key());
+            VersionedEncoding.bytes(out, row.value());
+        }
     }
 
     private static List<Row> exported(Tables tables, String table, @Nullable LatestStoreWritePosition head) {

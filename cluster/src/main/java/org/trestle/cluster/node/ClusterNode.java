@@ -29,6 +29,7 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.SiteRecovery;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
@@ -38,6 +39,7 @@ import org.trestle.cluster.membership.CrashPoint;
 import org.trestle.cluster.membership.MembershipCommands;
 import org.trestle.cluster.membership.MembershipMetadataTable;
 import org.trestle.cluster.membership.MembershipRecovery;
+import org.trestle.cluster.membership.SiteRecoveryCommands;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.TlsCredential;
 
@@ -58,6 +60,7 @@ public final class ClusterNode implements Cluster, Membership {
     private final Tables declaredTables;
     private final LocalJoinLeaveOperations host;
     private final MembershipCommands commands;
+    private final SiteRecoveryCommands siteRecovery;
     private final ExecutorService files;
     private volatile boolean closed;
 
@@ -72,6 +75,9 @@ public final class ClusterNode implements Cluster, Membership {
         this.host = host;
         this.files = files;
         this.commands = new MembershipCommands(host, components.links().nonMemberClient(), components.trust(), crashes);
+        this.siteRecovery =
+                new SiteRecoveryCommands(host, commands, components.links().nonMemberClient(), components.rpc());
+        host.requests().onTakeoverNotice(siteRecovery::handleNotice);
     }
 
     /**
@@ -140,6 +146,7 @@ public final class ClusterNode implements Cluster, Membership {
 
     private ReplicatedLogFactory.Start prepare() {
         try {
+            host.refuseClients(MembershipRecovery.isTakingOver(host.data()));
             return MembershipRecovery.prepare(components.settings().data(), components.timers(), host.random());
         } catch (IOException unusable) {
             throw new java.io.UncheckedIOException(unusable);
@@ -336,6 +343,11 @@ public final class ClusterNode implements Cluster, Membership {
         host.services(certificate);
     }
 
+    /** Returns the commands with which a site continues after the loss of another. */
+    public SiteRecovery siteRecovery() {
+        return siteRecovery;
+    }
+
     /** Returns the threads that read and write the log and its snapshots. */
     public List<Thread> logThreads() {
         return host.log().diskThreads();
@@ -352,6 +364,7 @@ public final class ClusterNode implements Cluster, Membership {
     /** Stops this node gracefully. It no longer serves, and all acknowledged data is on disk. */
     public CompletionStage<Void> close() {
         closed = true;
+        siteRecovery.close();
         return host.stop().whenComplete((done, failure) -> {
             components.links().close();
             files.shutdown();

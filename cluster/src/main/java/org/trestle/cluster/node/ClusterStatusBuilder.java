@@ -82,10 +82,8 @@ final class ClusterStatusBuilder {
             votes.putIfAbsent(self, false);
         }
         List<Peer> peers = new ArrayList<>();
-        votes.forEach((id, voting) -> peers.add(
-                id.equals(self)
-                        ? self(components, localMember, id, voting)
-                        : peer(components, localMember, id, voting)));
+        votes.forEach((id, voting) ->
+                peers.add(id.equals(self) ? self(components, localMember, id, voting) : peer(localMember, id, voting)));
         peers.sort(BY_ADDRESS);
         return peers;
     }
@@ -108,8 +106,7 @@ final class ClusterStatusBuilder {
                 null);
     }
 
-    private static Peer peer(
-            ClusterNodeDependencies components, LocalClusterMember localMember, NodeId id, boolean voting) {
+    private static Peer peer(LocalClusterMember localMember, NodeId id, boolean voting) {
         AdmissionProtocol.@Nullable Member member = localMember.addressBook().find(id);
         Liveness liveness = localMember.liveness();
         boolean up = liveness.up(id);
@@ -128,7 +125,7 @@ final class ClusterStatusBuilder {
                 up,
                 sinceContact,
                 stalled,
-                components.state().placementOf(id),
+                localMember.placementOf(id),
                 liveness.roundTrip(id));
     }
 

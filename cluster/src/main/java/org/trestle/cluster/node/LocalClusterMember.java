@@ -14,6 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.bus.PeerTransportNodeBus;
 import org.trestle.cluster.bus.UnacknowledgedFrameStore;
@@ -36,6 +37,8 @@ import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.MemberStatusListener;
 import org.trestle.cluster.state.StateHeapEstimator;
+import org.trestle.cluster.takeover.StaleStateGuard;
+import org.trestle.cluster.takeover.TakeoverNotice;
 import org.trestle.cluster.transport.PeerTransport;
 import org.trestle.cluster.transport.SuspendableTransport;
 import org.trestle.cluster.transport.TlsCredential;
@@ -58,6 +61,7 @@ final class LocalClusterMember {
     private final boolean joining;
     private final RaftMemberEpochView members;
     private final Liveness liveness;
+    private final StaleStateGuard guard;
     private final DiskStallHandler diskStalls;
     private final PeerTransportNodeBus bus;
     private final UnacknowledgedFrameStore held;
@@ -77,7 +81,9 @@ final class LocalClusterMember {
             ReplicatedLog log,
             AddressBook addressBook,
             boolean joining,
-            AtomicBoolean raftSuspended) {
+            AtomicBoolean raftSuspended,
+            StaleStateGuard guard) {
+        this.guard = guard;
         this.components = components;
         this.identity = identity;
         this.link = link;
@@ -131,6 +137,12 @@ final class LocalClusterMember {
         bus.resume(held, components.files());
         components.bus().follow(bus);
         components.rpc().follow(transport);
+        guard.start(log);
+        subscriptions.add(liveness.onServing(now -> {
+            Liveness.Fence fence = liveness.fence();
+            guard.serving(now, fence == null ? Duration.ZERO : fence.silence());
+            refresh();
+        }));
         subscriptions.add(liveness.onServing(components.serving()::set));
         subscriptions.add(liveness.onServing(now -> bus.checkEpochs()));
         subscriptions.add(log.onChange(this::changed));
@@ -169,11 +181,18 @@ final class LocalClusterMember {
         ClusterDataDirectorySwitcher directories = components.directories();
         NodeIdentity identity;
         AddressBook addressBook;
+        StaleStateGuard guard;
         ReplicatedLogFactory.Start start;
         try {
             identity = NodeIdentity.load(directories.current);
             addressBook = new AddressBook(
                     identity.node(), components.state(), components.tables(), MemberListFile.read(directories.current));
+            guard = new StaleStateGuard(
+                    identity,
+                    components.settings().placement(),
+                    directories.current,
+                    components.timers(),
+                    components.files());
             if (startMode == ReplicatedLogFactory.Start.JOIN) {
                 start = startMode;
             } else {
@@ -193,6 +212,7 @@ final class LocalClusterMember {
                             MembershipRequestHandler.FORWARDED_ADMISSION, (from, body) -> requests.relayed(body));
                     transport.handle(MembershipRequestHandler.REMOVE, (from, body) -> requests.remove(from));
                     transport.handle(MembershipRequestHandler.MOVED, requests::moved);
+                    guard.listen(transport.control());
                     transport.addresses(
                             addressBook.addresses(addressBook.contacts(UnavailableReplicatedLog.INSTANCE.status())));
                     AtomicBoolean raftSuspended = new AtomicBoolean();
@@ -202,7 +222,8 @@ final class LocalClusterMember {
                                     identity.node(),
                                     directories.current.resolve("log"),
                                     start,
-                                    new SuspendableTransport(transport, raftSuspended::get),
+                                    new SuspendableTransport(
+                                            transport, () -> raftSuspended.get() || guard.blocksRaft()),
                                     components.state(),
                                     components.settings().tuning(),
                                     components.timers().on(components.links().control()))
@@ -213,7 +234,8 @@ final class LocalClusterMember {
                                     log,
                                     addressBook,
                                     start == ReplicatedLogFactory.Start.JOIN,
-                                    raftSuspended))
+                                    raftSuspended,
+                                    guard))
                             .exceptionallyCompose(failure -> link.close()
                                     .handle((closed, second) -> failure)
                                     .thenCompose(CompletableFuture::failedFuture));
@@ -245,6 +267,7 @@ final class LocalClusterMember {
      */
     private void refreshNow() {
         refreshing.set(false);
+        guard.recordPlacements(components.state()::placementOf);
         LogStatus status = log.status();
         List<AdmissionProtocol.Member> contacts = addressBook.contacts(status);
         if (closed || contacts.equals(known)) {
@@ -291,6 +314,17 @@ final class LocalClusterMember {
         return link.transport();
     }
 
+    StaleStateGuard guard() {
+        return guard;
+    }
+
+    /** Returns a member's placement. The tables of a node that has started without a quorum may not have it. */
+    Placement placementOf(NodeId member) {
+        Placement recorded = components.state().placementOf(member);
+        Placement stored = guard.lastKnownPlacement(member);
+        return liveness.serving() || stored.equals(Placement.NONE) ? recorded : stored;
+    }
+
     Liveness liveness() {
         return liveness;
     }
@@ -310,8 +344,12 @@ final class LocalClusterMember {
         return joining;
     }
 
-    /** Describes a stalled disk, or why this node and its cluster reject each other. Otherwise returns an empty string. */
+    /** Describes a takeover, a stalled disk, or why this node and its cluster reject each other. Otherwise returns an empty string. */
     String problem() {
+        String takeover = guard.notice();
+        if (takeover != null) {
+            return takeover;
+        }
         String stall = diskStalls.notice();
         if (stall != null) {
             return stall;
@@ -331,6 +369,7 @@ final class LocalClusterMember {
     /** Waits for frames in flight to be acknowledged, fences the node, and stops it. The state is empty afterwards. */
     CompletionStage<Void> close() {
         closed = true;
+        guard.close();
         return bus.settled(DRAIN_TIMEOUT).thenComposeAsync(settled -> stop(), components.loop());
     }
 
@@ -361,7 +400,8 @@ final class LocalClusterMember {
                     AdmissionProtocol.SUBJECT,
                     TableDiffProtocol.SUBJECT,
                     MembershipRequestHandler.STATUS_QUERY,
-                    MembershipRequestHandler.CLUSTERED);
+                    MembershipRequestHandler.CLUSTERED,
+                    TakeoverNotice.SUBJECT);
         }
 
         @Override
@@ -375,6 +415,7 @@ final class LocalClusterMember {
                 case AdmissionProtocol.SUBJECT -> requests.handleAdmission(body, binding, trusted);
                 case TableDiffProtocol.SUBJECT -> requests.compare(body, binding, trusted);
                 case MembershipRequestHandler.CLUSTERED -> requests.clustered(trusted);
+                case TakeoverNotice.SUBJECT -> requests.handleTakeoverNotice(body);
                 default -> requests.handleStatusQuery(body);
             };
         }

@@ -46,6 +46,7 @@ import org.trestle.cluster.state.StandbySelector;
 import org.trestle.cluster.state.StateMachineSessionDirectory;
 import org.trestle.cluster.state.StateMachineTables;
 import org.trestle.cluster.state.StateMeters;
+import org.trestle.cluster.takeover.StaleStateGuard;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.TlsCredential;
 
@@ -122,7 +123,23 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
         services = certificate;
     }
 
-    boolean hasValidLease() {
+    MembershipRequestHandler requests() {
+        return requests;
+    }
+
+    @Override
+    public void refuseClients(boolean on) {
+        components.serving().refuse(on);
+    }
+
+    @Override
+    public @Nullable StaleStateGuard staleStateGuard() {
+        LocalClusterMember now = currentMember;
+        return now == null ? null : now.guard();
+    }
+
+    @Override
+    public boolean hasValidLease() {
         LocalClusterMember now = currentMember;
         return now != null && now.liveness().serving();
     }

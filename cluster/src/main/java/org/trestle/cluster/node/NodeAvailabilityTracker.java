@@ -14,6 +14,8 @@ final class NodeAvailabilityTracker {
     private final Executor loop;
     private final List<Consumer<Boolean>> listeners = new ArrayList<>();
     private volatile boolean serving;
+    private boolean leased;
+    private boolean refusing;
 
     NodeAvailabilityTracker(Executor loop) {
         this.loop = loop;
@@ -24,11 +26,21 @@ final class NodeAvailabilityTracker {
     }
 
     /** Updates the state and notifies the listeners. Must be called on the listeners' event loop. */
-    void set(boolean nowServing) {
+    void set(boolean hasLease) {
+        leased = hasLease;
+        boolean nowServing = hasLease && !refusing;
         if (nowServing != serving) {
             serving = nowServing;
             List.copyOf(listeners).forEach(listener -> listener.accept(nowServing));
         }
+    }
+
+    /** Sets whether the node stays out of service even while it has a lease. */
+    void refuse(boolean on) {
+        loop.execute(() -> {
+            refusing = on;
+            set(leased);
+        });
     }
 
     ListenerRegistration listen(Consumer<Boolean> listener) {

@@ -28,6 +28,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.DiskFullPeerNotifier;
+import org.trestle.cluster.log.LastEntry;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.LogTuning;
@@ -461,6 +462,17 @@ final class AtomixLog implements ReplicatedLog {
     @Override
     public List<Thread> diskThreads() {
         return threads.list();
+    }
+
+    @Override
+    public CompletionStage<LastEntry> lastEntry() {
+        return CompletableFuture.completedFuture(raft.getLogWriter())
+                .thenApplyAsync(
+                        writer -> {
+                            var last = writer.getLastEntry();
+                            return new LastEntry(last == null ? 0 : last.entry().term(), writer.getLastIndex());
+                        },
+                        raft.getThreadContext());
     }
 
     Path directory() {

@@ -1,0 +1,177 @@
+package org.trestle.cluster.membership;
+
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.takeover.TakeoverNotice;
+
+/**
+ * Keeps sending a {@link TakeoverNotice} to each member of the superseded cluster until it has rejoined. Every member of
+ * the new cluster does so, with or without a quorum. All work runs on the executor for file I/O.
+ */
+final class FormerMemberNotifier implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(FormerMemberNotifier.class);
+
+    private static final Duration ROUND_INTERVAL = Duration.ofMillis(500);
+
+    /**
+     * This is short enough for {@link StaleStateGuard#NOTICE_DELAY}, and long enough for the recipient's limit on connections from
+     * non-members.
+     */
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
+
+    /** A confirmed notice is repeated, because that makes the node retry a failed join. */
+    private static final Duration REPEAT_INTERVAL = Duration.ofSeconds(10);
+
+    private record Confirmation(byte[] notice, long nanos) {}
+
+    private final JoinLeaveNodeOperations host;
+    private final NonMemberClient client;
+    private final Map<NodeId, Confirmation> confirmed = new ConcurrentHashMap<>();
+    private final Set<NodeId> inFlight = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean scheduled = new AtomicBoolean();
+    private final ListenerRegistration watching;
+    private volatile boolean closed;
+
+    FormerMemberNotifier(JoinLeaveNodeOperations host, NonMemberClient client) {
+        this.host = host;
+        this.client = client;
+        watching = host.tables().watch(MembershipMetadataTable.TABLE, (before, after) -> {
+            if (after != null && FormerMemberRow.isKey(after.key())) {
+                schedule();
+            }
+        });
+    }
+
+    boolean isFenced(NodeId formerMember) {
+        return confirmed.containsKey(formerMember);
+    }
+
+    private void schedule() {
+        if (scheduled.compareAndSet(false, true)) {
+            host.timers().after(ROUND_INTERVAL, () -> {
+                if (!closed) {
+                    host.files().execute(this::runRound);
+                }
+            });
+        }
+    }
+
+    private void runRound() {
+        scheduled.set(false);
+        List<FormerMemberRow> formerMembers = FormerMemberRow.all(host.tables());
+        confirmed
+                .keySet()
+                .retainAll(formerMembers.stream().map(FormerMemberRow::id).toList());
+        if (formerMembers.isEmpty()) {
+            return;
+        }
+        schedule();
+        ClusterStatus status = host.status();
+        Change.Builder updates = Change.of();
+        for (FormerMemberRow former : formerMembers) {
+            NodeId joined = joinedAs(former);
+            if (status.peers().stream().anyMatch(peer -> isSuccessor(peer, former, joined))) {
+                former.delete(updates);
+                continue;
+            }
+            if (joined != null && MembershipMetadataTable.removed(host.tables(), joined) != null) {
+                // The node has rolled its join back, and uses another ID for the next attempt.
+                Row unused = former.invitationRow();
+                updates.put(unused.table(), unused.key(), unused.value());
+            }
+            send(former, notice(former, status).encode());
+        }
+        Change change = updates.build();
+        if (status.role() == NodeRole.LEADER && !change.ops().isEmpty()) {
+            host.tables().commit(change); // The next round repeats a change that has failed.
+        }
+    }
+
+    private static boolean isSuccessor(Peer peer, FormerMemberRow former, @Nullable NodeId joined) {
+        return peer.voting()
+                && peer.up()
+                && (peer.id().equals(joined) || peer.cluster().equals(former.address()));
+    }
+
+    private @Nullable NodeId joinedAs(FormerMemberRow former) {
+        Row row = MembershipMetadataTable.invitationRow(
+                host.tables(), former.token().id());
+        return row == null
+                ? null
+                : MembershipMetadataTable.Invitation.decode(former.token().id(), row.value())
+                        .usedBy();
+    }
+
+    /**
+     * A node joins by itself once its site has a member, so that one command brings a whole site along. A witness joins
+     * when there are two sites again.
+     */
+    private static TakeoverNotice notice(FormerMemberRow former, ClusterStatus status) {
+        Set<String> sites = status.servers().stream()
+                .filter(Peer::voting)
+                .map(peer -> peer.placement().site())
+                .filter(site -> !site.isEmpty())
+                .collect(Collectors.toSet());
+        boolean wanted = former.placement().witness()
+                ? sites.size() > 1
+                : sites.contains(former.placement().site());
+        List<NodeAddress> members = status.servers().stream()
+                .filter(Peer::voting)
+                .map(Peer::cluster)
+                .toList();
+        return new TakeoverNotice(former.proof(), former.token().encode(), members, serves(status) && wanted);
+    }
+
+    static boolean serves(ClusterStatus status) {
+        return status.role() == NodeRole.LEADER || status.role() == NodeRole.FOLLOWER;
+    }
+
+    private void send(FormerMemberRow former, byte[] notice) {
+        Confirmation last = confirmed.get(former.id());
+        boolean current = last != null
+                && Arrays.equals(last.notice(), notice)
+                && host.timers().nanos() - last.nanos() < REPEAT_INTERVAL.toNanos();
+        if (current || !inFlight.add(former.id())) {
+            return;
+        }
+        CompletionStage<Void> retryDue = MembershipStepRunner.pause(host.timers(), RETRY_INTERVAL);
+        client.call(former.address(), former.caFingerprint(), TakeoverNotice.SUBJECT, binding -> notice)
+                .whenComplete((answer, failure) -> {
+                    if (failure == null) {
+                        confirmed.put(
+                                former.id(),
+                                new Confirmation(notice, host.timers().nanos()));
+                        if (last == null) {
+                            LOG.info("former member {} at {} is fenced", former.name(), former.address());
+                        }
+                    }
+                    (failure == null ? CompletableFuture.completedStage(null) : retryDue)
+                            .thenRun(() -> inFlight.remove(former.id()));
+                });
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        watching.close();
+    }
+}

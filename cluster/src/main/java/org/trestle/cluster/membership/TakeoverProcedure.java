@@ -1,0 +1,119 @@
+package org.trestle.cluster.membership;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Sites;
+import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.cluster.log.ReplicatedLogFactory;
+import org.trestle.cluster.pki.CertificateFingerprint;
+import org.trestle.cluster.pki.InviteToken;
+import org.trestle.cluster.pki.NodeIdentity;
+import org.trestle.cluster.takeover.Takeover;
+
+/**
+ * Starts a new cluster from this node's log. This is a forced {@link LeaveProcedure} whose copy of the tables also
+ * records the former members, so that the {@link FormerMemberNotifier} fences and invites them.
+ *
+ * <p>The decisive step is the journal entry. After a crash before it, the node is a member of the old cluster as before.
+ * After a crash behind it, the node finishes the takeover when it starts.
+ */
+final class TakeoverProcedure {
+    private static final Logger LOG = LoggerFactory.getLogger(TakeoverProcedure.class);
+
+    /** The fact that marks a journal entry as part of a takeover. */
+    private static final String SITE = "takeover-site";
+
+    private final JoinLeaveNodeOperations host;
+    private final LeaveProcedure leave;
+    private final CrashPoint crashes;
+    private final MembershipJournal journal;
+    private final ClusterDataDirectorySwitcher directories;
+
+    TakeoverProcedure(JoinLeaveNodeOperations host, LeaveProcedure leave, CrashPoint crashes) {
+        this.host = host;
+        this.leave = leave;
+        this.crashes = crashes;
+        this.journal = new MembershipJournal(host.data());
+        this.directories = new ClusterDataDirectorySwitcher(host.data());
+    }
+
+    static boolean isTakeover(MembershipJournal.@Nullable Entry entry) {
+        return entry != null && entry.facts().containsKey(SITE);
+    }
+
+    /** Runs the takeover. The survivors must already have agreed to wait for it. */
+    CompletionStage<Void> run(String site, Consumer<String> progress) {
+        List<Peer> members = host.status().peers();
+        return new MembershipStepRunner(host.files(), crashes, progress)
+                .then("takeover: read", "reading all data on this node's disk", host::recoverFromLocalLog)
+                .work("takeover: export", "preparing the new cluster", () -> export(site, members))
+                .end()
+                .exceptionallyCompose(this::abandon)
+                .thenCompose(exported -> new MembershipStepRunner(host.files(), crashes, progress)
+                        .work("takeover: commit", "", () -> {
+                            journal.write(new MembershipJournal.Entry(
+                                    MembershipJournal.Kind.LEAVE, LeaveProcedure.CONFIRMED, Map.of(SITE, site)));
+                            LOG.warn("site {} takes over; the old cluster is superseded", site);
+                        })
+                        .then("takeover: restart", "starting the new cluster", () -> leave.restart(step -> {}))
+                        .end()
+                        .exceptionallyCompose(failure -> MembershipStepRunner.refuse("the takeover was interrupted: "
+                                + FailureCauses.describe(failure)
+                                + ". Restart this node, which then finishes it or returns to the old cluster.")));
+    }
+
+    private CompletionStage<Void> abandon(Throwable failure) {
+        return host.stop()
+                .thenComposeAsync(stopped -> host.start(ReplicatedLogFactory.Start.RESUME), host.files())
+                .thenCompose(open -> MembershipStepRunner.refuse(
+                        "the takeover failed, and nothing was changed: " + FailureCauses.describe(failure)));
+    }
+
+    private void export(String site, List<Peer> members) throws IOException {
+        DurableFiles.deleteTree(directories.left);
+        DurableFiles.deleteTree(directories.next);
+        ClusterDataDirectorySwitcher.bootstrap(directories.next, host.timers().now(), host.random());
+        NodeIdentity old = NodeIdentity.load(directories.current);
+        String successor = caFingerprint(NodeIdentity.load(directories.next));
+        byte[] proof = new Takeover(site, host.timers().now(), successor).sign(old);
+
+        // Members of a cluster that an earlier takeover has superseded must stay fenced too.
+        List<Row> rows = new ArrayList<>();
+        FormerMemberRow.all(host.tables()).forEach(earlier -> rows.add(earlier.row()));
+        for (Peer member : members) {
+            if (!member.id().equals(old.node())) {
+                FormerMemberRow former = new FormerMemberRow(
+                        member.id(),
+                        member.name(),
+                        member.cluster(),
+                        member.placement(),
+                        caFingerprint(old),
+                        proof,
+                        InviteToken.create(successor, host.random()));
+                rows.add(former.invitationRow());
+                rows.add(former.row());
+            }
+        }
+        for (String key : List.of(MembershipMetadataTable.CLUSTERED, MembershipMetadataTable.TRUST, Sites.PREFERRED)) {
+            Row row = host.tables().get(MembershipMetadataTable.TABLE, key);
+            if (row != null) {
+                rows.add(row);
+            }
+        }
+        new TableExportFile(host.data()).save(rows, host.tables(), host.tableNames(), host.forkRecords());
+    }
+
+    private static String caFingerprint(NodeIdentity identity) {
+        return CertificateFingerprint.of(identity.authorities().get(0));
+    }
+}
