@@ -11,6 +11,9 @@
  * @property {boolean} up
  * @property {number | null} lastHeardMillis
  * @property {boolean} [draining] whether the node is being drained
+ * @property {string} [site]
+ * @property {boolean} [witness]
+ * @property {number} [roundTripMicros] from the node that answers; only for a witness or a member that has a site
  *
  * @typedef {object} Status `xmpp cluster status`
  * @property {string} state
@@ -21,6 +24,7 @@
  * @property {number | null} sinceLeaderChangeMillis
  * @property {{up: number, voters: number, mayLose: number}} quorum
  * @property {string | null} notice
+ * @property {boolean} [mayTakeOver] whether the quorum is lost and only this node's site is left
  * @property {Peer[]} peers
  *
  * @typedef {object} NodeLoad

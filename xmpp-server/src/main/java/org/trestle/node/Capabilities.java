@@ -51,6 +51,7 @@ import org.trestle.operations.dns.DnsCommands;
 import org.trestle.operations.drain.DrainCommands;
 import org.trestle.operations.migration.MigrationCommands;
 import org.trestle.operations.sessions.SessionCommands;
+import org.trestle.operations.sites.SiteCommands;
 import org.trestle.operations.store.PostgresCommands;
 import org.trestle.operations.store.StoreCommands;
 import org.trestle.operations.syslog.SyslogCapability;
@@ -187,6 +188,7 @@ public final class Capabilities {
             subsystem(MigrationCommands::definitions, (node, core) -> core.migrationCommands()),
             subsystem(PubSubCommands::definitions, (node, core) -> core.pubSubCommands()),
             subsystem(DrainCommands::definitions, (node, core) -> core.drainCommands()),
+            subsystem(SiteCommands::definitions, (node, core) -> core.siteCommands()),
             capability(
                     EdgeCapability.DECLARATION,
                     (node, core) ->

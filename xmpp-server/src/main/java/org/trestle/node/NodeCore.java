@@ -21,6 +21,7 @@ import org.trestle.operations.backup.BackupCreator;
 import org.trestle.operations.backup.NodeSettingsAndKeyFiles;
 import org.trestle.operations.certificates.usage.CertificateUsageCommands;
 import org.trestle.operations.certificates.usage.LocalCertificateUses;
+import org.trestle.operations.cluster.ClusterConfig;
 import org.trestle.operations.diagnostics.doctor.HostResources;
 import org.trestle.operations.diagnostics.probe.ProbeCommands;
 import org.trestle.operations.diagnostics.support.KnownSecrets;
@@ -30,6 +31,10 @@ import org.trestle.operations.drain.DrainCommands;
 import org.trestle.operations.drain.NodeDrain;
 import org.trestle.operations.migration.MigrationCommands;
 import org.trestle.operations.migration.MigrationDependencies;
+import org.trestle.operations.sites.SiteAlarms;
+import org.trestle.operations.sites.SiteAnalyzer;
+import org.trestle.operations.sites.SiteCommands;
+import org.trestle.operations.sites.TimeoutCheck;
 import org.trestle.operations.store.MemberRemovalGuard;
 import org.trestle.operations.store.PostgresCommands;
 import org.trestle.operations.store.StoreBackup;
@@ -49,6 +54,7 @@ import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.postgres.PostgresAdministration;
 import org.trestle.store.postgres.PostgresSettings;
+import org.trestle.store.replica.StoreHealth;
 
 /**
  * The core of a node, on which the {@link Capabilities} are installed. Each part is built from the earlier ones. The
@@ -191,6 +197,24 @@ final class NodeCore {
     Subsystem pubSubCommands() {
         return new PubSubCommands(
                 cluster, new StoreBackedPubSubAdministration(cluster, runtime.store, timers, services.queryExecutor));
+    }
+
+    Subsystem siteCommands() {
+        NodeHooks hooks = context.hooks();
+        SiteAnalyzer analyzer = new SiteAnalyzer(
+                cluster,
+                () -> services.relays.all().stream()
+                        .map(known -> known.relay().node())
+                        .toList(),
+                hooks::siteServices,
+                hooks::countFilesInOneSite);
+        hooks.addAlarms(new SiteAlarms(analyzer, cluster.siteRecovery()));
+        ClusterConfig timing = options.cluster();
+        return new SiteCommands(
+                analyzer,
+                cluster.siteRecovery(),
+                new TimeoutCheck(timing.election(), timing.request(), timing.lease()),
+                member -> runtime.store.health(member).thenApply(StoreHealth::isComplete));
     }
 
     Subsystem drainCommands() {

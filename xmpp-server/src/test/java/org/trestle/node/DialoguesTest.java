@@ -154,7 +154,12 @@ final class DialoguesTest {
     }
 
     private static void applyDirective(FakeNode node, Path data, String what) throws IOException {
+        if (what.startsWith("sites: ")) {
+            node.sites.layout(what.substring("sites: ".length()));
+            return;
+        }
         switch (what) {
+            case "edges in both sites, and the only bridge and two files in the west" -> node.sites.addServices();
             case "leader" ->
                 node.status = TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.LEADER, FakeNode.SELF, true);
             case "three nodes up" -> node.status = TestClusterStatuses.allUp(FakeNode.SELF);

@@ -1,6 +1,7 @@
 package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.InetSocketAddress;
@@ -390,5 +391,29 @@ final class DoctorTest {
         RecordingTerminal terminal = new RecordingTerminal();
         node.commands().run(new CommandLineInvocation("dns", List.of("lookup", "aaaa", "xmpp1.example.com")), terminal);
         assertTrue(terminal.shown().contains("2001:db8:1:2:3:4:5:6"), terminal::shown);
+    }
+
+    @Test
+    void aRoundTripThatIsTooLongForTheTimeoutsNamesTheValuesToSet() throws Exception {
+        node.sites.layout("east west far");
+        String report = runDoctor(0);
+        assertTrue(report.contains("a round trip to xmpp3 takes 200 ms"), report);
+        assertTrue(
+                report.contains(
+                        "set trestle.cluster.election = 800 ms and trestle.cluster.request = 1000 ms on every member"),
+                report);
+
+        node.sites.layout("east west north");
+        assertFalse(runDoctor(0).contains("trestle.cluster.election"));
+    }
+
+    @Test
+    void aSiteThatWouldTakeTheClusterDownNowIsReported() throws Exception {
+        node.sites.layout("east west witness");
+        assertFalse(runDoctor(0).contains("the cluster stops"));
+
+        node.sites.layout("east west witness-");
+        String report = runDoctor(0);
+        assertTrue(report.contains("if site east fails now, the cluster stops until another site takes over"), report);
     }
 }

@@ -187,9 +187,11 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
     final List<Alarm> remoteAlarms = new ArrayList<>();
 
     final List<DiagnosticFinding> hostFindings = new ArrayList<>();
+    final FakeSites sites = new FakeSites(this);
     final AlarmTracker alarms = new AlarmTracker(
             List.of(
                     new ClusterAlarms(cluster(), new MemberStartCommandCache(cluster(), "systemctl start trestle")),
+                    sites.alarms(cluster()),
                     () -> localAlarms),
             new FrozenTimers());
     private final ActivityMonitor watch;
@@ -517,6 +519,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.add(new PubSubCommands(cluster(), new FakePubSub()));
         fakes.add(new DrainCommands(
                 new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers()))));
+        fakes.add(sites.commands(cluster()));
         fakes.add(FakeEdges.subsystem(cluster(), identities));
         fakes.add(FakeFileTransfer.uploads(cluster(), data));
         fakes.add(FakeFileTransfer.socks(cluster()));

@@ -10,6 +10,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
 
@@ -35,6 +36,11 @@ record FakeNodeCluster(NodeId self, NodeRpc rpc, ClusterSessionDirectory directo
     @Override
     public ClusterStatus status() {
         return membership.status;
+    }
+
+    @Override
+    public StandbyAssignment standbys() {
+        return FakeSites.standbys(membership.status);
     }
 
     @Override

@@ -47,7 +47,7 @@ export const fieldOf = (parameter) =>
 export const parametersOf = (definition) => [...definition.arguments, ...definition.options];
 
 /** Matches commands that delete something or interrupt service. */
-const DESTRUCTIVE = /(^| )(del|delete|remove|destroy|disconnect|end|disable|reset|retire|revoke|restart|drain|realm|withdraw|credentials|short_term_credentials)$/;
+const DESTRUCTIVE = /(^| )(del|delete|remove|destroy|disconnect|end|disable|reset|forget|resume|retire|revoke|restart|drain|realm|withdraw|credentials|short_term_credentials)$/;
 
 /**
  * Returns whether the command needs confirmation.
@@ -55,7 +55,7 @@ const DESTRUCTIVE = /(^| )(del|delete|remove|destroy|disconnect|end|disable|rese
  * @param {Record<string, unknown>} fields
  */
 export const isDangerous = (definition, fields) =>
-  definition.right === 'change' && (DESTRUCTIVE.test(definition.words) || 'drop-data' in fields || (definition.words === 'backup rollback' && 'force' in fields));
+  definition.right === 'change' && (DESTRUCTIVE.test(definition.words) || 'drop-data' in fields || (['backup rollback', 'site takeover'].includes(definition.words) && 'force' in fields));
 
 /**
  * Returns the file name of an uploaded file, or the value itself.

@@ -5,8 +5,11 @@ import {t} from '../../shared/i18n.js';
 /**
  * @typedef {object} Leg a node
  * @property {string} name
- * @property {'leader' | 'follower' | 'draining' | 'lost' | 'alone' | 'joining'} role
+ * @property {'leader' | 'follower' | 'draining' | 'lost' | 'alone' | 'joining' | 'witness'} role
  * @property {string} address
+ * @property {string} site empty if it has none. The legs of a site are adjacent
+ * @property {boolean} witness
+ * @property {number | null} roundTripMillis from the node that serves the page, if that is in another site
  *
  * @typedef {object} Wagon a call bridge on the deck
  * @property {string} name
@@ -16,6 +19,8 @@ import {t} from '../../shared/i18n.js';
  */
 
 const NARROW_PIXELS = 520;
+const CROWDED_COLUMN_PIXELS = 80; // Five members on a phone need smaller labels.
+const SITE_BRACKET_PIXELS = 52;
 const CHARACTER_PIXELS = 7.1; // The typical character width of a label, in pixels.
 
 /**
@@ -28,7 +33,7 @@ function truncate(text, availableWidth) {
 }
 
 /** @param {Leg} leg */
-const isInService = (leg) => ['leader', 'follower', 'draining'].includes(leg.role);
+const isInService = (leg) => ['leader', 'follower', 'draining', 'witness'].includes(leg.role);
 
 /**
  * @param {Trestle} model
@@ -53,8 +58,10 @@ export function drawCluster({legs, wagons, open, old}, width) {
     if (!open) parts.push(...drawBridges(at[i], middle(i), column, deck, narrow));
     parts.push(pillar(leg, middle(i), deck, plate, plateWidth, plateHeight));
   });
+  const brackets = drawSites(legs, column, plate + plateHeight + 8);
+  parts.push(...brackets);
   const label = legs.map((leg) => t('drawing.node', {node: leg.name, role: t(`role.${leg.role}`)})).join(', ');
-  return svg('svg', {viewBox: `0 0 ${width} ${plate + plateHeight + 4}`, role: 'group', 'aria-label': t('drawing', {nodes: label}), class: old ? 'faded' : null}, ...parts);
+  return svg('svg', {viewBox: `0 0 ${width} ${plate + plateHeight + (brackets.length ? SITE_BRACKET_PIXELS : 4)}`, role: 'group', 'aria-label': t('drawing', {nodes: label}), class: [old && 'faded', column < CROWDED_COLUMN_PIXELS && 'crowded'].filter(Boolean).join(' ') || null}, ...parts);
 }
 
 /**
@@ -68,7 +75,7 @@ export function drawCluster({legs, wagons, open, old}, width) {
 function brace(from, to, deck, plate, linked, open) {
   const a = from + 24, b = to - 24, middle = (a + b) / 2;
   if (linked) return [svg('path', {class: 'brace', d: `M${a - 8} ${deck + 16}L${b} ${plate - 12}M${b + 8} ${deck + 16}L${a} ${plate - 12}`})];
-  return b - a < 50 && !open ? [] : [svg('text', {class: 'tiny fault', x: middle, y: (deck + plate) / 2 + 6, 'text-anchor': 'middle'}, t('drawing.no-link'))];
+  return to - from < CROWDED_COLUMN_PIXELS || (b - a < 50 && !open) ? [] : [svg('text', {class: 'tiny fault', x: middle, y: (deck + plate) / 2 + 6, 'text-anchor': 'middle'}, t('drawing.no-link'))];
 }
 
 /**
@@ -106,7 +113,32 @@ function drawBridges(wagons, middle, column, deck, narrow) {
   });
 }
 
-const ROLE_CLASSES = {leader: 'leads', follower: '', draining: 'free', lost: 'gone', alone: '', joining: 'free'};
+/**
+ * Draws a bracket below the legs of each site, and below each witness that has no site.
+ * @param {Leg[]} legs
+ * @param {number} column
+ * @param {number} top
+ */
+function drawSites(legs, column, top) {
+  return legs.flatMap((leg, first) => {
+    if (leg.site ? legs[first - 1]?.site === leg.site : !leg.witness) return [];
+    const members = leg.site ? legs.filter((each) => each.site === leg.site) : [leg];
+    const left = column * first + 5, width = column * members.length - 10;
+    const name = leg.site || t('role.witness');
+    const roundTrips = members.flatMap((member) => member.roundTripMillis ?? []);
+    /**
+     * @param {string} className
+     * @param {number} below
+     * @param {string} label
+     */
+    const line = (className, below, label) => svg('text', {class: className, x: left + width / 2, y: top + below, 'text-anchor': 'middle'}, truncate(label, width + 6));
+    return [svg('g', {class: members.every((member) => member.role === 'lost') ? 'site gone' : 'site'}, svg('title', {}, name),
+      svg('path', {d: `M${left} ${top}v6h${width}v-6`}), line('label', 23, name),
+      roundTrips.length ? line('tiny', 39, t('millis', {count: Math.min(...roundTrips)})) : null)];
+  });
+}
+
+const ROLE_CLASSES = {witness: 'witness', leader: 'leads', follower: '', draining: 'free', lost: 'gone', alone: '', joining: 'free'};
 
 /**
  * @param {Leg} leg

@@ -7,6 +7,7 @@ import {commandLine, english} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
 import {query, ApiError} from '../api.js';
 import {renderSteps, setupSteps} from './setup-steps.js';
+import {sitesCard} from './sites.js';
 import {timeline} from './timeline.js';
 import {drawCluster} from './cluster-diagram.js';
 import {facts, computeVerdict, ownName, isServing} from './verdict.js';
@@ -33,7 +34,8 @@ export async function showDashboard(page, signal, showLocation) {
   document.title = 'Trestle';
   /** @type {DashboardData | null} */
   let data = null;
-  const elements = build(page, activityCharts(signal, () => data?.terms.map((term) => term.from) ?? []), edgesCard(signal));
+  const sites = sitesCard();
+  const elements = build(page, activityCharts(signal, () => data?.terms.map((term) => term.from) ?? []), [sites.element, edgesCard(signal)]);
   /** @type {DashboardData['doctor']} */
   let doctor;
   const draw = () => {
@@ -62,6 +64,7 @@ export async function showDashboard(page, signal, showLocation) {
         /** @type {Details} */
         const previous = data ?? (isServing({status}) ? await fetchDetails(NO_DETAILS) : NO_DETAILS);
         data = {...previous, status, silentSince: 0};
+        sites.update(status.peers);
       } catch (error) {
         if (data && error instanceof ApiError && error.status === 0) data = {...data, silentSince: data.silentSince || Date.now()};
         else if (!data) showUnavailable(elements.headline, /** @type {Error} */ (error));
@@ -134,9 +137,9 @@ async function fetchDetails(previous) {
 /**
  * @param {HTMLElement} page
  * @param {ReturnType<typeof activityCharts>} charts
- * @param {HTMLElement} edges
+ * @param {HTMLElement[]} optionalCards the cards that hide themselves in a cluster that does not need them
  */
-function build(page, charts, edges) {
+function build(page, charts, optionalCards) {
   /**
    * @param {string} title
    * @param {string} width
@@ -153,7 +156,7 @@ function build(page, charts, edges) {
     el('div', {class: 'board wide'},
       el('section', {class: 'five first'}, elements.headline, elements.verdict, elements.busy, elements.steps),
       el('figure', {class: 'drawing seven'}, elements.drawing, elements.caption, elements.facts),
-      edges,
+      ...optionalCards,
       card('bridges', 'seven', elements.bridges, 'bridges'), card('elections', 'five', elements.terms, 'do/xmpp/cluster/journal'),
       card('sessions', 'five', elements.sessions, 'sessions'), card('relays', 'seven', elements.relays, 'relays'),
       el('section', {class: 'card'}, el('header', {}, el('h2', {}, t('rates')), charts.selector), charts.element),
@@ -226,10 +229,18 @@ const problemNotice = (problem) => {
  */
 const otherNodeLinks = ({status}) => el('div', {class: 'notice stop'},
   el('h2', {class: 'sign'}, t('unresponsive.others')),
-  el('ul', {class: 'ways'}, ...status.peers.filter((peer) => peer.id !== status.self).map((peer) => {
+  el('ul', {class: 'ways'}, ...status.peers.filter((peer) => peer.id !== status.self && !peer.witness).map((peer) => {
     const address = `https://${peer.client.replace(/:\d+$/, '')}${location.port && `:${location.port}`}/`;
     return el('li', {}, el('a', {href: address}, peer.name), ' ', el('bdi', {class: 'mono soft'}, address));
   })));
+
+/**
+ * Puts the members of a site next to each other, and those without a site last.
+ * @param {import('../api-types.js').Peer} one
+ * @param {import('../api-types.js').Peer} other
+ */
+const bySite = (one, other) => Number(!one.site) - Number(!other.site) || (one.site ?? '').localeCompare(other.site ?? '')
+  || Number(one.witness ?? false) - Number(other.witness ?? false);
 
 /**
  * @param {DashboardData} data
@@ -237,12 +248,15 @@ const otherNodeLinks = ({status}) => el('div', {class: 'notice stop'},
  */
 function diagramModel(data) {
   const {status} = data;
+  const ownSite = status.peers.find((peer) => peer.id === status.self)?.site;
   const unavailable = !isServing(data) || data.silentSince > 0;
   return {
-    legs: status.peers.map((peer) => ({
-      name: peer.name, address: peer.client.replace(/:\d+$/, ''),
+    legs: [...status.peers].sort(bySite).map((peer) => ({
+      name: peer.name, address: (peer.witness ? peer.cluster : peer.client).replace(/:\d+$/, ''), site: peer.site ?? '',
+      roundTripMillis: peer.roundTripMicros === undefined || (peer.site && peer.site === ownSite) ? null : Math.max(1, Math.round(peer.roundTripMicros / 1000)),
+      witness: peer.witness ?? false,
       role: peer.id === status.self && data.silentSince ? 'lost' : !peer.up && peer.id !== status.self ? 'lost'
-        : !isServing(data) ? 'alone' : !peer.voting ? 'joining' : peer.leader ? 'leader' : peer.draining ? 'draining' : 'follower'})),
+        : !isServing(data) ? 'alone' : !peer.voting ? 'joining' : peer.leader ? 'leader' : peer.witness ? 'witness' : peer.draining ? 'draining' : 'follower'})),
     wagons: (data.load?.callbridges ?? []).filter((place) => place.nodes.length)
       .map((place) => ({name: place.callbridge, node: place.nodes[0]})),
     open: unavailable && !data.silentSince, old: data.silentSince > 0};

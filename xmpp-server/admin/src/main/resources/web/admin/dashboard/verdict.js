@@ -136,7 +136,7 @@ export function computeVerdict(data) {
     ...(isServing(data) ? absentBridges(data) : [])];
   if (!isServing(data)) {
     return {sign: 'stop', title: t('no-quorum'), lead: t(lost.length ? 'no-quorum.lead' : 'no-quorum.election', {node: ownName(data), nodes: names}),
-      problems: [...notice(data), ...problems.map((problem) => ({...problem, sign: /** @type {const} */ ('stop'), link: undefined}))],
+      problems: [...notice(data), ...takeoverAdvice(data), ...problems.map((problem) => ({...problem, sign: /** @type {const} */ ('stop'), link: undefined}))],
       caption: t('caption.no-quorum', up)};
   }
   if (lost.length) {
@@ -176,6 +176,14 @@ export function computeVerdict(data) {
  */
 const notice = ({status}) =>
   (status.notice ? [{sign: 'stop', title: t('notice'), cause: status.notice, remedy: '', english: true}] : []);
+
+/**
+ * Returns the advice to take over if only this node's site is left.
+ * @param {DashboardData} seen
+ * @returns {Problem[]}
+ */
+const takeoverAdvice = ({status}) =>
+  (status.mayTakeOver && !status.notice ? [{sign: 'stop', title: t('site.advice'), cause: '', remedy: t('site.advice.todo'), command: 'site takeover'}] : []);
 
 /**
  * Returns the figures shown below the drawing.

@@ -18,7 +18,7 @@ public record Alarm(String type, String about, String reason, String description
     /** The node cannot reach a majority of its cluster, so it refuses clients and call bridges. */
     public static final String QUORUM_LOST = "xmppClusterQuorumLost";
 
-    /** A member of the cluster is down or unreachable. */
+    /** A member of the cluster, which may be a witness, is down or unreachable. */
     public static final String PEER_MISSING = "xmppClusterPeerMissing";
 
     /** Two members have the same address. A reinstalled node has joined before its old identity was removed. */
@@ -26,6 +26,15 @@ public record Alarm(String type, String about, String reason, String description
 
     /** An operator has drained a node, and it does not accept connections. */
     public static final String PEER_DRAINING = "xmppClusterPeerDraining";
+
+    /** The cluster, or all its relays, edges or call bridges, would stop if this site failed. */
+    public static final String SITE_NOT_REDUNDANT = "siteNotRedundant";
+
+    /** Some nodes have a site label, and others have none. */
+    public static final String SITE_LABEL_MISSING = "siteLabelMissing";
+
+    /** A site has taken over, and members of the superseded cluster have not rejoined. */
+    public static final String SITE_NOT_REJOINED = "siteNotRejoined";
 
     /** A configured call bridge tries to connect and is refused. */
     public static final String BRIDGE_REFUSED = "xmppRegistrationFailure";

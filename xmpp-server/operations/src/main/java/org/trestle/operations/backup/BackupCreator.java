@@ -201,7 +201,7 @@ public final class BackupCreator {
         Map<String, List<List<String>>> answers =
                 Await.done(query.query(FILES, "all"), Await.CHANGE_TIMEOUT).rows();
         List<BackupManifest.Member> members = new ArrayList<>();
-        List<Peer> peers = cluster.status().peers();
+        List<Peer> peers = cluster.status().servers();
         for (Peer peer : peers) {
             String node = ClusterQuery.name(peer, peers);
             List<List<String>> rows = answers.get(node);

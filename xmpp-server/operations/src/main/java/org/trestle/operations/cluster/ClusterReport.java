@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
+import org.trestle.operations.sites.Site;
+import org.trestle.operations.sites.SiteCommands;
 import org.trestle.runtime.console.CheckResult;
 import org.trestle.runtime.console.DurationText;
 import org.trestle.runtime.console.OutputFields;
@@ -71,6 +74,18 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
             .with("leader", OutputSchema.FLAG, Member::isLeader)
             .with("voting", OutputSchema.FLAG, member -> member.peer().voting())
             .with("up", OutputSchema.FLAG, member -> member.peer().up())
+            .optional("site", OutputSchema.TEXT, member -> {
+                String site = member.peer().placement().site();
+                return site.isEmpty() ? null : site;
+            })
+            .optional(
+                    "witness",
+                    OutputSchema.FLAG,
+                    member -> member.peer().placement().witness() ? true : null)
+            .optional("roundTripMicros", OutputSchema.NUMBER, member -> {
+                Duration roundTrip = roundTrip(member.peer());
+                return roundTrip == null ? null : roundTrip.toNanos() / 1000;
+            })
             .optional("draining", OutputSchema.FLAG, member -> member.draining() ? true : null)
             .optional("diskStalled", OutputSchema.FLAG, member -> member.peer().diskStalled() ? true : null)
             .with(
@@ -103,6 +118,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
             .with("commitIndex", OutputSchema.NUMBER, report -> report.status().commitIndex())
             .with("quorum", QUORUM, report -> report)
             .with("notice", OutputSchema.TEXT, report -> report.status().notice())
+            .optional("mayTakeOver", OutputSchema.FLAG, report -> Site.mayTakeOver(report.status()) ? true : null)
             .optional("memory", MEMORY, report -> report.status().state())
             .with("peers", OutputSchema.list(MEMBER), ClusterReport::members)
             .withText(ClusterReport::text)
@@ -110,6 +126,11 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
 
     private static @Nullable Long millis(@Nullable Duration time) {
         return time == null ? null : time.toMillis();
+    }
+
+    /** Returns the round-trip time to a member that is up and has a site or is a witness, and otherwise null. */
+    private static @Nullable Duration roundTrip(ClusterStatus.Peer peer) {
+        return peer.up() && !peer.placement().equals(Placement.NONE) ? peer.roundTrip() : null;
     }
 
     private List<Member> members() {
@@ -126,7 +147,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
         StringBuilder text = new StringBuilder();
         text.append("State: ").append(state()).append('\n');
         text.append("List of peers\n");
-        for (ClusterStatus.Peer peer : status.peers()) {
+        for (ClusterStatus.Peer peer : status.servers()) {
             text.append(peer.client()).append(isLeader(peer) ? " (Leader)\n" : "\n");
         }
         text.append("\nQuorum: ").append(quorum()).append('\n');
@@ -144,6 +165,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
         }
         text.append(lacksQuorum() ? "Nodes, as last known:\n" : "Nodes:\n");
         nodes(text);
+        sites(text);
         versions(text);
         ReplicatedStateMemoryUsage state = status.state();
         if (state != null) {
@@ -174,7 +196,25 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
                     .append("  ")
                     .append(condition(peer))
                     .append(peer.diskStalled() ? ", DISK STALLED" : "")
+                    .append(location(peer))
                     .append('\n');
+        }
+    }
+
+    private static String location(ClusterStatus.Peer peer) {
+        Placement placement = peer.placement();
+        Duration roundTrip = roundTrip(peer);
+        return (placement.witness() ? ", witness" : "")
+                + (placement.site().isEmpty() ? "" : ", site " + placement.site())
+                + (roundTrip == null ? "" : ", round trip " + Site.format(roundTrip));
+    }
+
+    private void sites(StringBuilder text) {
+        for (Site site : Site.of(status)) {
+            if (serves() && site.members().stream().anyMatch(ClusterStatus.Peer::up)) {
+                text.append(
+                        "If site " + site.label() + " fails: " + site.outcome().description() + "\n");
+            }
         }
     }
 
@@ -218,7 +258,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, Map<NodeId, Bui
                             .map(peer -> peer.cluster().port())
                             .orElse(5290))
                     .append(" is reachable on them.\n")
-                    .append(RECOVERY_ADVICE)
+                    .append(Site.mayTakeOver(status) ? SiteCommands.TAKEOVER_ADVICE : RECOVERY_ADVICE)
                     .append('\n');
         } else if (!status.clustered()) {
             text.append("This node is not in a cluster: \"xmpp cluster initialize\" creates one, ")

@@ -127,7 +127,7 @@ public final class SessionQuery {
      */
     public CompletionStage<SessionPage> connected(String filter, String after, int limit) {
         CompletionStage<SessionPage> all = CompletableFuture.completedFuture(SessionPage.EMPTY);
-        for (Peer node : cluster.status().peers()) {
+        for (Peer node : cluster.status().servers()) {
             all = all.thenCombine(
                     pageOf(node, node.name().equals(filter) ? "" : filter, after, limit),
                     (merged, page) -> merged.merge(page, limit));
@@ -158,7 +158,7 @@ public final class SessionQuery {
     public CompletionStage<ClusterQueryResult<RefusedLogins>> refused() {
         CompletionStage<ClusterQueryResult<RefusedLogins>> all =
                 CompletableFuture.completedFuture(ClusterQueryResult.empty());
-        for (Peer node : cluster.status().peers()) {
+        for (Peer node : cluster.status().servers()) {
             all = all.thenCombine(refusalsOf(node), ClusterQueryResult::merge);
         }
         Comparator<RefusedLogins> byTime =

@@ -98,6 +98,14 @@ public final class MemberRemovalGuard implements Membership {
      * copied it.
      */
     CompletionStage<Void> check(NodeId leaving, boolean force, Consumer<String> progress) {
+        ClusterStatus status = cluster.status();
+        if (!force
+                && status.peers().size() > 1
+                && status.servers().stream().allMatch(server -> server.id().equals(leaving))) {
+            return CompletableFuture.failedFuture(new MembershipException(
+                    "only witnesses would remain, and they serve no clients and have no store. Remove them first, or"
+                            + " repeat the command with --force"));
+        }
         long files = soleCopies.applyAsLong(leaving);
         if (files > 0) {
             String risk = "the member that leaves has the only copy of " + files + " uploaded "
@@ -161,7 +169,7 @@ public final class MemberRemovalGuard implements Membership {
      * or null if they do not. Forcing the removal of a member that is down skips this, because its result could not change the outcome.
      */
     private @Nullable String verify(NodeId leaving, boolean force, Consumer<String> progress) {
-        List<ClusterStatus.Peer> peers = cluster.status().peers();
+        List<ClusterStatus.Peer> peers = cluster.status().servers();
         if (!cluster.serving()
                 || peers.size() == 1
                 || peers.stream().noneMatch(peer -> peer.id().equals(leaving))

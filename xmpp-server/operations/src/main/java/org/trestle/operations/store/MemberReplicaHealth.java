@@ -23,7 +23,7 @@ record MemberReplicaHealth(NodeId id, String name, @Nullable StoreHealth health)
 
     /** Queries every member that is up for the health of its store. The returned stage never fails. */
     static CompletionStage<List<MemberReplicaHealth>> survey(Cluster cluster, ReplicatedStore store) {
-        List<ClusterStatus.Peer> peers = cluster.status().peers();
+        List<ClusterStatus.Peer> peers = cluster.status().servers();
         List<CompletableFuture<MemberReplicaHealth>> answers = new ArrayList<>();
         for (ClusterStatus.Peer peer : peers) {
             String name = ClusterQuery.name(peer, peers);

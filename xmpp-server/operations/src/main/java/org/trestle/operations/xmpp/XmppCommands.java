@@ -85,10 +85,12 @@ public final class XmppCommands {
      *
      * @param exit 2 if {@code --check} was given and the node is not serving
      */
-    private record Status(String text, @Nullable String nearlyFull, int exit) {}
+    private record Status(
+            String text, @Nullable String site, @Nullable String nearlyFull, int exit) {}
 
     private static final OutputFields<Status> STATUS_FIELDS = OutputFields.<Status>of()
             .with("STATUS", "status", OutputSchema.TEXT, Status::text)
+            .optional("Site", "site", OutputSchema.TEXT, Status::site)
             .optional("Nearly full", "nearlyFull", OutputSchema.TEXT, Status::nearlyFull)
             .exit(Status::exit);
 
@@ -208,8 +210,10 @@ public final class XmppCommands {
     private Status status(ConsoleRequest request) {
         ReplicatedStateMemoryUsage state = cluster.status().state();
         boolean serves = xmpp.status().running() && cluster.serving() && settings.domain() != null;
+        String site = cluster.sites().siteOf(cluster.self());
         return new Status(
                 xmpp.status().statusText(),
+                site.isEmpty() ? null : site,
                 state != null && state.alarm() ? state.summary() : null,
                 serves || !request.has(CheckResult.OPTION) ? 0 : CheckResult.EXIT_NOT_SERVING);
     }

@@ -65,7 +65,7 @@ public final class AcmeDnsNameSelector {
                     .forEach(found::add);
             NodePublicHostnameStore publicNames = new NodePublicHostnameStore(cluster);
             cluster.status()
-                    .peers()
+                    .servers()
                     .forEach(peer -> found.add(Objects.requireNonNullElse(
                             publicNames.of(peer.id()), peer.client().host())));
             found.stream()
@@ -101,7 +101,7 @@ public final class AcmeDnsNameSelector {
     boolean isRetained(String name) {
         return config.names().isEmpty()
                 && (isJitsiSubdomain(name)
-                        || cluster.status().peers().stream()
+                        || cluster.status().servers().stream()
                                 .anyMatch(peer -> SubjectAltNames.ascii(
                                                 peer.client().host())
                                         .equals(name)));

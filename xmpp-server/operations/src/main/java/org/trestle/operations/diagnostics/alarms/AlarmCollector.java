@@ -81,7 +81,7 @@ public final class AlarmCollector {
     }
 
     private List<ReportedAlarm> merged(Map<String, List<List<String>>> rows) {
-        List<Peer> peers = cluster.status().peers();
+        List<Peer> peers = cluster.status().servers();
         String self = peers.stream()
                 .filter(peer -> peer.id().equals(cluster.self()))
                 .map(peer -> ClusterQuery.name(peer, peers))

@@ -111,8 +111,12 @@ public final class AlarmCommands implements Subsystem {
                                 : Set.of(),
                         text,
                         alarm.remedy());
-            case Alarm.PEER_MISSING, Alarm.PEER_DOUBLE, Alarm.PEER_DRAINING ->
-                new DiagnosticFinding(Layer.CLUSTER, Set.of(), text, alarm.remedy());
+            case Alarm.PEER_MISSING,
+                    Alarm.SITE_NOT_REDUNDANT,
+                    Alarm.SITE_LABEL_MISSING,
+                    Alarm.SITE_NOT_REJOINED,
+                    Alarm.PEER_DOUBLE,
+                    Alarm.PEER_DRAINING -> new DiagnosticFinding(Layer.CLUSTER, Set.of(), text, alarm.remedy());
             case Alarm.BRIDGE_REFUSED ->
                 new DiagnosticFinding(Layer.LOGIN, Set.of(HealthCheckCategory.BRIDGES), text, alarm.remedy());
             case Alarm.CERTIFICATE_ENDING,

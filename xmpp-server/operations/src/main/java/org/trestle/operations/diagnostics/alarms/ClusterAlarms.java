@@ -11,6 +11,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.operations.sites.Site;
 
 /** Raises alarms for unreachable members, stalled disks, duplicate members and the loss of quorum. */
 public final class ClusterAlarms implements AlarmTracker.Source {
@@ -31,7 +32,7 @@ public final class ClusterAlarms implements AlarmTracker.Source {
     @Override
     public List<Alarm> now() {
         ClusterStatus status = cluster.status();
-        startCommands.refresh(status.peers());
+        startCommands.refresh(status.servers());
         List<Alarm> alarms = new ArrayList<>();
         if (status.role() == NodeRole.NO_QUORUM && !(status.diskStalled() && status.failureTolerance() >= 0)) {
             alarms.add(new Alarm(
@@ -40,9 +41,7 @@ public final class ClusterAlarms implements AlarmTracker.Source {
                     "serviceUnavailable",
                     "this node has no quorum and refuses connections: " + status.votersUp() + " of " + status.voters()
                             + " nodes are up",
-                    "start the nodes that are down, and check that their cluster port is reachable; "
-                            + "\"xmpp cluster status\" lists them and explains what to do if they are permanently "
-                            + "lost"));
+                    quorumRemedy(status)));
         }
         for (ClusterStatus.Peer peer : status.peers()) {
             if (peer.diskStalled()) {
@@ -59,12 +58,31 @@ public final class ClusterAlarms implements AlarmTracker.Source {
                         Alarm.PEER_MISSING,
                         peer.name(),
                         "connectFailure",
-                        "the node " + peer.name() + " (" + peer.cluster() + ") is unreachable",
+                        (peer.placement().witness() ? "the witness " : "the node ") + peer.name() + " ("
+                                + peer.cluster() + ") is unreachable" + consequence(status, peer),
                         remedy(peer)));
             }
         }
         addDuplicateMembers(status, alarms);
         return alarms;
+    }
+
+    private static String quorumRemedy(ClusterStatus status) {
+        String notice = status.notice();
+        if (notice != null && !Site.of(status).isEmpty()) {
+            return notice;
+        }
+        return "start the nodes that are down, and check that their cluster port is reachable; "
+                + "\"xmpp cluster status\" lists them and explains what to do if they are permanently lost";
+    }
+
+    /** No client notices that a witness is missing, so its alarm says why it matters. */
+    private static String consequence(ClusterStatus status, ClusterStatus.Peer missing) {
+        return missing.placement().witness()
+                        && status.failureTolerance() >= 0
+                        && Site.of(status).stream().anyMatch(site -> site.outcome() != Site.Outcome.CONTINUES)
+                ? ", so the loss of a site would now stop the cluster"
+                : "";
     }
 
     private String remedy(ClusterStatus.Peer peer) {

@@ -109,7 +109,7 @@ public final class ActivityMonitor implements AutoCloseable {
     CompletionStage<List<NodeLoad>> loads() {
         return query.query(LOAD).thenApply(answers -> {
             answers.rows().forEach((node, rows) -> known.put(node, LoadSnapshot.of(rows)));
-            List<Peer> members = cluster.status().peers();
+            List<Peer> members = cluster.status().servers();
             known.keySet()
                     .retainAll(members.stream()
                             .map(member -> ClusterQuery.name(member, members))

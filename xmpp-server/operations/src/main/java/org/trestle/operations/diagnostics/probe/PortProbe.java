@@ -91,7 +91,7 @@ public final class PortProbe {
      */
     private List<List<String>> probePorts() {
         Map<NodePort, Set<InetSocketAddress>> ports = new LinkedHashMap<>();
-        for (Peer peer : parts.cluster().status().peers()) {
+        for (Peer peer : parts.cluster().status().servers()) {
             boolean isHere = peer.id().equals(parts.cluster().self());
             if (isHere ? parts.open().getAsBoolean() : peer.up()) {
                 Set<InetAddress> addresses = isHere ? Set.of() : addresses(peer);
