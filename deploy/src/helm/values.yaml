@@ -7,6 +7,16 @@ image: ""
 # The number of nodes: 3 or 5. If you raise it later, the new nodes join the existing cluster.
 nodes: 3
 
+# Whether each node takes its site from the label topology.kubernetes.io/zone of its host, and the pods are spread over the zones.
+# Kubernetes passes that label to pods from version 1.35. For earlier versions, see "sites".
+zones: true
+
+# The sites of the pods that get no zone label, in the order of the pods, such as [east, west, third]. A pod without either has no site.
+sites: []
+
+# Whether a pod stays pending rather than run in a zone that already has more pods than another. A host without a zone then gets none.
+requireZoneSpread: false
+
 # The name of a Secret of type kubernetes.io/tls with the certificate that clients see. The pods also use it to authenticate each
 # other. If empty, the chart generates a self-signed certificate at installation.
 certificate: ""

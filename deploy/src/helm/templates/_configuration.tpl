@@ -6,6 +6,9 @@ trestle {
   {{- with .Values.publicName }}
   node.public-name = {{ quote . }}
   {{- end }}
+  {{- if .Values.zones }}
+  site = ${?ZONE}
+  {{- end }}
   turn.relay-address = ${ADDRESS}
   tls { key = tls.key, certificate = tls.crt }
   {{- with .Values.proxyProtocol }}

@@ -11,5 +11,8 @@ data:
 {{- range until (int .Values.nodes) }}
     {{ $.Release.Name }}-{{ . }}.{{ $.Release.Name }}-nodes.{{ $.Release.Namespace }}.svc
 {{- end }}
+  {{- range $number, $site := .Values.sites }}
+  {{ $.Release.Name }}-{{ $number }}.site: {{ printf "%v\n" $site | quote }}
+  {{- end }}
   pod: |
 {{ .Files.Get "pod" | indent 4 }}

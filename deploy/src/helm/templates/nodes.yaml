@@ -15,7 +15,7 @@ spec:
       labels: {{- include "trestle.labels" . | nindent 8 }}
       annotations:
         # A node reads its configuration only at startup, so a change must restart the pods, one at a time.
-        checksum/configuration: {{ print (include "trestle.configuration" .) (.Files.Get "pod") | sha256sum | quote }}
+        checksum/configuration: {{ print (include "trestle.configuration" .) (.Files.Get "pod") .Values.sites | sha256sum | quote }}
     spec:
       # Allows time to drain sessions and calls to other nodes, and then to shut down.
       terminationGracePeriodSeconds: 120
@@ -38,6 +38,14 @@ spec:
                 labelSelector:
                   matchLabels: {{- include "trestle.labels" . | nindent 20 }}
           {{- end }}
+      {{- if .Values.zones }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" .Values.requireZoneSpread }}
+          labelSelector:
+            matchLabels: {{- include "trestle.labels" . | nindent 14 }}
+      {{- end }}
       automountServiceAccountToken: false
       securityContext:
         runAsNonRoot: true
@@ -54,6 +62,10 @@ spec:
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: ADDRESS, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            {{- if .Values.zones }}
+            # The value is empty if Kubernetes has not copied the label from the host to the pod.
+            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+            {{- end }}
             # A restarted pod has a new address, and by default Java caches the old one for 30 s.
             - {name: TRESTLE_JAVA_OPTS, value: "-XX:MaxRAMPercentage=50 -Dsun.net.inetaddr.ttl=2"}
           ports:

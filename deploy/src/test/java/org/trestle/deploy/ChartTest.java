@@ -67,6 +67,11 @@ final class ChartTest {
         assertTrue(plain.contains("kind: Secret"), plain);
         assertTrue(plain.contains("calls-2.calls-nodes.conferencing.svc"), plain);
 
+        assertTrue(
+                plain.contains("metadata.labels['topology.kubernetes.io/zone']") && plain.contains("site = ${?ZONE}"),
+                plain);
+        assertTrue(plain.contains("whenUnsatisfiable: ScheduleAnyway"), plain);
+
         String wrong = plain.replace("podManagementPolicy:", "podManagementPolicies:");
         AssertionError seen = assertThrows(AssertionError.class, () -> assertValid(wrong));
         assertTrue(seen.getMessage().contains("podManagementPolicies"), seen.getMessage());
@@ -78,6 +83,9 @@ final class ChartTest {
                 "nodes=5",
                 "certificate=own",
                 "hostNetwork=true",
+                "requireZoneSpread=true",
+                "sites[0]=east",
+                "sites[1]=west",
                 "service=LoadBalancer",
                 "storage.class=fast",
                 "publicName=xmpp.example.com",
@@ -85,6 +93,8 @@ final class ChartTest {
                 "serviceAnnotations.proxied=yes",
                 "configuration=trestle.web.monitors = [\"10.0.0.0/8\"]"));
         assertValid(full);
+        assertTrue(full.contains("calls-1.site: \"west\\n\""), full);
+        assertTrue(full.contains("whenUnsatisfiable: DoNotSchedule"), full);
         assertTrue(full.contains("calls-4.calls-nodes.conferencing.svc"), full);
         assertFalse(full.contains("kind: Secret"), "the certificate already exists");
         assertTrue(full.contains("proxy-protocol { client = [\"10.0.128.0/24\"], "), full);
