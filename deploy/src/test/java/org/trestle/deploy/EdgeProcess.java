@@ -17,18 +17,26 @@ final class EdgeProcess implements AutoCloseable {
 
     /** Starts the edge of a distribution and adds it to the node's cluster. */
     EdgeProcess(Path distribution, NodeProcess node) throws IOException, InterruptedException {
+        this(distribution, node, "");
+    }
+
+    /** @param options additional lines for the configuration file */
+    EdgeProcess(Path distribution, NodeProcess node, String options) throws IOException, InterruptedException {
         config = node.directory().resolveSibling("edge.conf");
-        Files.writeString(config, """
+        Files.writeString(
+                config,
+                """
                 trestle {
                   edge { data = "%s", inner = %s, outer = %s, tunnel = %d, client = %d, https = null, http = null, timeout = 30 s }
                   turn.enabled = false
                 }
                 """.formatted(
-                        config.resolveSibling("edge"),
-                        ADDRESS,
-                        ADDRESS,
-                        tunnelPort,
-                        clients().getPort()));
+                                        config.resolveSibling("edge"),
+                                        ADDRESS,
+                                        ADDRESS,
+                                        tunnelPort,
+                                        clients().getPort())
+                        + options);
         String[] instructions = Shell.run(program(distribution), "edge", "init", "--config", config.toString())
                 .split("\\s+");
         start(distribution);

@@ -48,7 +48,7 @@ import org.trestle.operations.diagnostics.probe.ProbeCommands;
 import org.trestle.operations.diagnostics.reachability.ReachabilityCommands;
 import org.trestle.operations.diagnostics.support.SupportCommands;
 import org.trestle.operations.dns.DnsCommands;
-import org.trestle.operations.drain.DrainCommands;
+import org.trestle.operations.drain.SiteDrainCommands;
 import org.trestle.operations.migration.MigrationCommands;
 import org.trestle.operations.sessions.SessionCommands;
 import org.trestle.operations.sites.SiteCommands;
@@ -187,7 +187,7 @@ public final class Capabilities {
             subsystem(PostgresCommands::definitions, (node, core) -> core.postgresCommands()),
             subsystem(MigrationCommands::definitions, (node, core) -> core.migrationCommands()),
             subsystem(PubSubCommands::definitions, (node, core) -> core.pubSubCommands()),
-            subsystem(DrainCommands::definitions, (node, core) -> core.drainCommands()),
+            capability(SiteDrainCommands.DECLARATION, (node, core) -> core.installDrains()),
             subsystem(SiteCommands::definitions, (node, core) -> core.siteCommands()),
             capability(
                     EdgeCapability.DECLARATION,

@@ -29,6 +29,8 @@ import org.trestle.operations.diagnostics.support.NodeInfoCollector;
 import org.trestle.operations.diagnostics.support.SupportCommands;
 import org.trestle.operations.drain.DrainCommands;
 import org.trestle.operations.drain.NodeDrain;
+import org.trestle.operations.drain.SiteDrain;
+import org.trestle.operations.drain.SiteDrainCommands;
 import org.trestle.operations.migration.MigrationCommands;
 import org.trestle.operations.migration.MigrationDependencies;
 import org.trestle.operations.sites.SiteAlarms;
@@ -217,14 +219,25 @@ final class NodeCore {
                 member -> runtime.store.health(member).thenApply(StoreHealth::isComplete));
     }
 
-    Subsystem drainCommands() {
-        return new DrainCommands(new NodeDrain(new NodeDrain.Dependencies(
+    /** Adds the commands that drain this node and those that drain a site. */
+    void installDrains() {
+        NodeDrain drain = new NodeDrain(new NodeDrain.Dependencies(
                 cluster,
                 services.xmpp,
                 services.turn,
                 config.listen().component(),
                 config.listen().shared(),
-                timers)));
+                timers));
+        NodeHooks hooks = context.hooks();
+        hooks.add(new DrainCommands(drain));
+        hooks.add(new SiteDrainCommands(new SiteDrain(new SiteDrain.Dependencies(
+                cluster,
+                drain,
+                hooks,
+                services.edges.control(),
+                CallsCapability.stores(context).calls(),
+                timers,
+                runtime.metrics))));
     }
 
     Subsystem supportCommands() {

@@ -172,6 +172,7 @@ final class DialoguesTest {
             case "no leader" ->
                 node.status =
                         TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.NO_QUORUM, FakeNode.SECOND, true);
+            case "this node alone in the east" -> TestClusterStatuses.label(node, "east", "west", "west");
             case "cb1 connected to this node" -> node.connected("cb1.example.com");
             case "focus and a bridge" -> node.conference("meet.example.com");
             case "a public key in token.pem, its private one in token.key" -> {

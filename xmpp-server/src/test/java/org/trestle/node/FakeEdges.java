@@ -54,7 +54,7 @@ final class FakeEdges implements EdgeAdminOperations {
 
     private final EdgeStore store;
 
-    private FakeEdges(EdgeStore store) {
+    FakeEdges(EdgeStore store) {
         this.store = store;
     }
 

@@ -57,6 +57,7 @@ import org.trestle.feature.calls.admin.JoinPageCommands;
 import org.trestle.feature.calls.admin.LiveCallCommands;
 import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
 import org.trestle.feature.calls.admin.MeetingSpaceCommands;
+import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.edge.EdgeStore;
 import org.trestle.feature.federation.admin.FederationSubsystem;
 import org.trestle.feature.groups.GroupCommands;
@@ -111,6 +112,8 @@ import org.trestle.operations.dns.DnsCommands;
 import org.trestle.operations.dns.FakeZones;
 import org.trestle.operations.drain.DrainCommands;
 import org.trestle.operations.drain.NodeDrain;
+import org.trestle.operations.drain.SiteDrain;
+import org.trestle.operations.drain.SiteDrainCommands;
 import org.trestle.operations.migration.MigrationCommands;
 import org.trestle.operations.migration.MigrationDependencies;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
@@ -517,8 +520,16 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.add(new MigrationCommands(new MigrationDependencies(
                 cluster(), accounts, settings(), FakeStore.empty(), new FrozenTimers(), random)));
         fakes.add(new PubSubCommands(cluster(), new FakePubSub()));
-        fakes.add(new DrainCommands(
-                new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers()))));
+        NodeDrain drain = new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers()));
+        fakes.add(new DrainCommands(drain));
+        fakes.add(new SiteDrainCommands(new SiteDrain(new SiteDrain.Dependencies(
+                cluster(),
+                drain,
+                fakes,
+                new FakeEdges(new EdgeStore(tables)),
+                new LiveCallStore(cluster(), new FrozenTimers()::now, random),
+                new FrozenTimers(),
+                new SimpleMeterRegistry()))));
         fakes.add(sites.commands(cluster()));
         fakes.add(FakeEdges.subsystem(cluster(), identities));
         fakes.add(FakeFileTransfer.uploads(cluster(), data));

@@ -50,7 +50,7 @@ record FakeNodeCluster(NodeId self, NodeRpc rpc, ClusterSessionDirectory directo
 
     @Override
     public CompletionStage<Void> avoidLeadership(boolean on) {
-        if (on && membership.status.peers().size() > 1) {
+        if (on && membership.status.peers().size() > 1 && self.equals(membership.status.leader())) {
             membership.status = TestClusterStatuses.allUp(FakeMembership.SECOND);
         }
         return CompletableFuture.completedFuture(null);

@@ -2,12 +2,16 @@ package org.trestle.node;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
+import org.trestle.cluster.api.Sites;
 
 /** Cluster statuses for the situations in which commands are tested. */
 final class TestClusterStatuses {
@@ -24,6 +28,39 @@ final class TestClusterStatuses {
                 Instant.parse("2026-11-21T15:30:00.5Z"),
                 7,
                 List.of(peer(FakeNode.SELF, 1, true, Duration.ZERO)));
+    }
+
+    /** Makes three nodes up and gives them these site labels. The second node leads. */
+    static void label(FakeNode node, String... sites) {
+        ClusterStatus before = allUp(FakeNode.SECOND);
+        List<ClusterStatus.Peer> peers = new ArrayList<>();
+        for (ClusterStatus.Peer peer : before.peers()) {
+            Placement placement = new Placement(sites[peers.size()], false);
+            node.cluster()
+                    .tables()
+                    .commit(Sites.record(Change.of(), peer.id(), placement).build());
+            peers.add(new ClusterStatus.Peer(
+                    peer.id(),
+                    peer.name(),
+                    peer.cluster(),
+                    peer.client(),
+                    true,
+                    true,
+                    peer.lastHeard(),
+                    false,
+                    placement,
+                    null));
+        }
+        node.status = new ClusterStatus(
+                before.self(),
+                true,
+                before.role(),
+                before.term(),
+                before.leader(),
+                null,
+                null,
+                before.commitIndex(),
+                peers);
     }
 
     static ClusterStatus removed() {

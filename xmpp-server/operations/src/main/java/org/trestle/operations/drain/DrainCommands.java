@@ -81,7 +81,7 @@ public final class DrainCommands implements Subsystem {
         return drain.report();
     }
 
-    private static Duration time(@Nullable String text) throws ConsoleException {
+    static Duration time(@Nullable String text) throws ConsoleException {
         if (text == null || text.isEmpty()) {
             return MAX_WAIT;
         }

@@ -7,6 +7,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.Placement;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.runtime.ports.NodePublicHostnameStore;
 import org.trestle.runtime.query.ClusterQuery;
@@ -15,7 +16,8 @@ import org.trestle.server.RedirectTargets;
 import org.trestle.xmpp.policy.DrainingNodes;
 
 /**
- * Tracks the addresses of the other nodes that accept clients and call bridges, as targets for a drain. Thread-safe.
+ * Tracks the addresses of the other nodes that accept clients and call bridges, as targets for a drain. The
+ * nodes of other sites are targets only if this site has none. Thread-safe.
  */
 final class DrainTargets implements RedirectTargets {
     private static final String RPC_SUBJECT = "takes";
@@ -62,17 +64,20 @@ final class DrainTargets implements RedirectTargets {
     private void update(Replies answers) {
         List<RedirectTargetSelector.Target> accepting = new ArrayList<>();
         List<Peer> peers = cluster.status().peers();
-        for (Peer peer : peers) {
+        List<RedirectTargetSelector.Target> nearby = new ArrayList<>();
+        String site = cluster.sites().siteOf(cluster.self());
+        for (Peer peer : cluster.status().servers()) {
             List<List<String>> update = answers.rows().get(ClusterQuery.name(peer, peers));
             Integer port = isEligible(peer) ? port(update) : null;
             if (port != null) {
                 int open = update == null || update.get(0).size() < 2
                         ? 0
                         : Integer.parseInt(update.get(0).get(1));
-                accepting.add(new RedirectTargetSelector.Target(peer.client(), publicNames.of(peer.id()), port, open));
+                (Placement.isSameSite(site, peer.placement().site()) ? nearby : accepting)
+                        .add(new RedirectTargetSelector.Target(peer.client(), publicNames.of(peer.id()), port, open));
             }
         }
-        nodes = new RedirectTargetSelector(List.copyOf(accepting), sharedPort);
+        nodes = new RedirectTargetSelector(List.copyOf(nearby.isEmpty() ? accepting : nearby), sharedPort);
     }
 
     private boolean isEligible(Peer peer) {

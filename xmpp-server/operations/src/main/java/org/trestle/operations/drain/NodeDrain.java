@@ -24,11 +24,13 @@ import org.trestle.feature.turn.TurnAdminOperations;
 import org.trestle.operations.xmpp.XmppAdminOperations;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.server.DrainProgress;
 import org.trestle.xmpp.policy.DrainingNodes;
+import org.trestle.xmpp.policy.DrainingSites;
 
 /**
  * Drains this node before it is stopped: transfers leadership, moves clients and call bridges to other nodes, and redirects new
- * TURN allocations. A restart ends the drain. Methods may block, and must not be called on an event loop.
+ * TURN allocations. A restart ends the drain, unless the whole site is being drained. Methods may block, and must not be called on an event loop.
  */
 public final class NodeDrain {
     private static final Logger log = LoggerFactory.getLogger(NodeDrain.class);
@@ -50,9 +52,13 @@ public final class NodeDrain {
 
     private final Dependencies dependencies;
     private final DrainingNodes draining;
+    private final DrainingSites sites;
     private final DrainTargets targets;
     private volatile @Nullable ListenerRegistration serving;
     private volatile boolean on;
+
+    /** Whether an operator has drained this node by itself, so that the drain outlasts that of its site. */
+    private volatile boolean requested;
 
     /** The services to drain, and this node's ports. */
     public record Dependencies(
@@ -66,6 +72,7 @@ public final class NodeDrain {
     public NodeDrain(Dependencies dependencies) {
         this.dependencies = dependencies;
         this.draining = new DrainingNodes(dependencies.cluster().tables());
+        this.sites = new DrainingSites(dependencies.cluster());
         this.targets = new DrainTargets(
                 dependencies.cluster(),
                 draining,
@@ -93,7 +100,7 @@ public final class NodeDrain {
         Set<NodeId> members = new HashSet<>();
         dependencies.cluster().status().peers().forEach(peer -> members.add(peer.id()));
         draining.all().keySet().stream()
-                .filter(node -> node.equals(self) ? !on : !members.contains(node))
+                .filter(node -> node.equals(self) ? !on && !isSiteDraining() : !members.contains(node))
                 .forEach(node -> draining.remove(node).exceptionally(this::retryLater));
         if (on && !draining.contains(self)) {
             draining.add(self, dependencies.timers().now()).exceptionally(this::retryLater);
@@ -127,6 +134,43 @@ public final class NodeDrain {
         if (refusal != null && !force) {
             throw new ConsoleException(ErrorCategory.CONFLICT, refusal + "; nothing was changed");
         }
+        synchronized (this) {
+            begin(force);
+            requested = true;
+        }
+    }
+
+    private boolean isSiteDraining() {
+        return sites.isInEffect(site());
+    }
+
+    private String site() {
+        return dependencies.cluster().sites().siteOf(dependencies.cluster().self());
+    }
+
+    /** Returns whether {@link #followSite} has something to do. Does not block. */
+    boolean differsFromSite() {
+        Cluster cluster = dependencies.cluster();
+        boolean wanted = requested || isSiteDraining();
+        return !site().isEmpty()
+                && cluster.serving()
+                && (on != wanted || (!requested && draining.contains(cluster.self()) != wanted));
+    }
+
+    /** Starts or ends this node's drain together with that of its site. */
+    synchronized void followSite() throws ConsoleException {
+        if (!differsFromSite()) {
+            return;
+        }
+        if (isSiteDraining()) {
+            begin(false);
+        } else if (!requested) {
+            finish();
+        }
+    }
+
+    private void begin(boolean force) throws ConsoleException {
+        Cluster cluster = dependencies.cluster();
         try {
             if (!draining.contains(cluster.self())) {
                 Await.appliedEverywhere(
@@ -173,7 +217,12 @@ public final class NodeDrain {
         long left = status.votersUp() - 1 - drainingPeers.size();
         long needed = voters / 2 + 1;
         if (left >= needed) {
-            return null;
+            return status.servers().stream()
+                            .anyMatch(peer ->
+                                    peer.up() && !peer.id().equals(status.self()) && !draining.contains(peer.id()))
+                    ? null
+                    : "no other node can take over its clients and calls, because a witness serves none: wait until all nodes are up "
+                            + "(\"xmpp cluster status\"), or run \"trestle node drain --force\"";
         }
         return (drainingPeers.isEmpty()
                         ? "without this node only " + left + " of " + voters + " nodes are up, and a quorum needs "
@@ -217,7 +266,18 @@ public final class NodeDrain {
         });
     }
 
-    void end() throws ConsoleException {
+    synchronized void end() throws ConsoleException {
+        if (isSiteDraining()) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "the whole site " + site() + " is being drained; \"trestle site undrain " + site()
+                            + "\" ends that; nothing was changed");
+        }
+        requested = false;
+        finish();
+    }
+
+    private void finish() throws ConsoleException {
         on = false;
         dependencies.xmpp().evacuate(null);
         dependencies.turn().setRedirecting(false);
@@ -245,12 +305,31 @@ public final class NodeDrain {
                 name,
                 describeAccepted(status.role()),
                 on,
+                isSiteDraining() ? site() : null,
                 since == null ? null : Duration.between(since, now),
                 status.self().equals(status.leader()),
                 dependencies.xmpp().remaining(),
                 dependencies.turn().allocationStartTimes().stream()
                         .map(start -> Duration.between(start, now))
                         .toList());
+    }
+
+    /** Returns this node's part of the status of a site's drain. */
+    SiteMemberLoad load() throws ConsoleException {
+        DrainProgress streams = dependencies.xmpp().remaining();
+        TurnAdminOperations.RelayStatus relay = dependencies.turn().status();
+        return new SiteMemberLoad(
+                on,
+                !on
+                        && dependencies.cluster().serving()
+                        && dependencies.xmpp().status().running()
+                        && dependencies.xmpp().drainedTo() == null,
+                relay.running() && relay.deadline() == null,
+                streams.sessions(),
+                dependencies.xmpp().maxSessions(),
+                streams.components(),
+                dependencies.turn().allocationStartTimes().size(),
+                streams.moving() != null || streams.replicating());
     }
 
     private String describeAccepted(NodeRole role) {

@@ -12,6 +12,7 @@ import org.trestle.server.DrainProgress;
  * The load and the drain status of a node.
  *
  * @param accepts describes which connections the node accepts while it is not draining
+ * @param site the label of the node's site if that is being drained, or null
  * @param age the time since the drain was recorded in the cluster, or null if no drain is recorded
  * @param calls the age of each TURN allocation, oldest first
  */
@@ -19,6 +20,7 @@ record NodeDrainReport(
         String node,
         String accepts,
         boolean draining,
+        @Nullable String site,
         @Nullable Duration age,
         boolean leads,
         DrainProgress streams,
@@ -88,8 +90,7 @@ record NodeDrainReport(
             return accepts;
         }
         String since = age == null ? "" : " for " + DurationText.format(age);
-        return isEmpty()
-                ? "empty: stop it now, or run \"trestle node drain off\""
-                : "draining" + since + "; \"trestle node drain off\" ends the drain";
+        String undo = site == null ? "\"trestle node drain off\"" : "\"trestle site undrain " + site + "\"";
+        return isEmpty() ? "empty: stop it now, or run " + undo : "draining" + since + "; " + undo + " ends the drain";
     }
 }
