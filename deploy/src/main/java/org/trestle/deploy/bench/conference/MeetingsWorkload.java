@@ -72,8 +72,9 @@ final class MeetingsWorkload extends LoadLevelSweepWorkload {
         generator.run(() -> firstMeetings.forEach(meeting -> meeting.sendOnlyMessages(true)));
         OptionalLong before = BlockDevice.writtenBytes(cluster.directory());
         driver.saturate(firstMeetings.size());
-        // Checkpoints and snapshots write in bursts, so this measurement is longer than the others.
-        TrafficMeasurement measured = driver.measure(2 * seconds);
+        // SQLite's commits and the snapshots write in bursts, up to 15 s apart, so this measurement is longer than the
+        // others.
+        TrafficMeasurement measured = driver.measure(5 * seconds);
         driver.drain();
         OptionalLong after = BlockDevice.writtenBytes(cluster.directory());
         generator.run(() -> firstMeetings.forEach(meeting -> meeting.sendOnlyMessages(false)));
