@@ -86,6 +86,11 @@ final class Peer extends PeerInbox {
         this.loop = loop;
     }
 
+    /** Returns whether the node regards this peer as stalled, which makes it an early victim when memory is short. */
+    boolean isStalled() {
+        return listener instanceof Endpoint endpoint && endpoint.memory().isStalled();
+    }
+
     static Peer bind(TestCluster.Node node, EventLoop loop, BareJid account, @Nullable String resource)
             throws Exception {
         return bind(node, loop, account, resource, ConferenceUrlParameters.NONE);

@@ -130,8 +130,12 @@ final class ResumptionTest {
             bob.expect();
             cluster.timers.advance(RoutingAndSessionWiring.TICK);
             cluster.settle();
+            assertFalse(bob.isStalled(), "a client is not expected to acknowledge unasked");
         }
         assertNotNull(bob.requests.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        cluster.timers.advance(RoutingAndSessionWiring.TICK.multipliedBy(2));
+        cluster.settle();
+        assertTrue(bob.isStalled());
         assertNull(bob.acknowledge(5));
     }
 

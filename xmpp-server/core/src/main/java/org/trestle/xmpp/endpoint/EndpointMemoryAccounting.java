@@ -45,6 +45,7 @@ public final class EndpointMemoryAccounting {
 
     private long stateBytes;
     private boolean replicated;
+    private boolean ackRequestPostponed;
 
     private long chargedToHeap;
     private long chargedToAccount;
@@ -159,10 +160,17 @@ public final class EndpointMemoryAccounting {
 
     /** Checks whether the endpoint is stalled. Called about once a second. */
     void tick() {
-        boolean stuck = buffers.directBytes() > 0 || (backlogBytes() > 0 && releasedTotal == releasedAtLastTick);
+        boolean unread = backlogBytes() > 0 && releasedTotal == releasedAtLastTick && !ackRequestPostponed;
+        boolean stuck = buffers.directBytes() > 0 || unread;
+        ackRequestPostponed = false;
         boolean behind = stuck || heapWeight > MemoryLimits.SMALL_BACKLOG_BYTES;
         releasedAtLastTick = releasedTotal;
         ticksBehind = behind ? Math.min(STALLED_TICKS, ticksBehind + 1) : 0;
+    }
+
+    /** Records that the backlog will not shrink before the next check, because the peer is not asked to acknowledge it. */
+    public void ackRequestPostponed() {
+        ackRequestPostponed = true;
     }
 
     public long backlogBytes() {
@@ -212,7 +220,7 @@ public final class EndpointMemoryAccounting {
      * Returns whether the endpoint has no connection, or its peer has lagged behind its output in the last
      * {@link #STALLED_TICKS} periodic checks. Thread-safe.
      */
-    boolean isStalled() {
+    public boolean isStalled() {
         return ticksBehind >= STALLED_TICKS || !endpoint.isConnected();
     }
 

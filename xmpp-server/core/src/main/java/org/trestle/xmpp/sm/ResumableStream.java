@@ -274,16 +274,19 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             postponedTicks = 0;
         } else if (postponedTicks++ >= POSTPONED_ACK_TICKS || needsPromptAck()) {
             requestAck();
+        } else {
+            session.memory().ackRequestPostponed();
         }
         return false;
     }
 
     /**
      * Returns whether something depends on an early answer: a stanza would be rerouted if the session ended, a push
-     * notification may be due, or the session ends with its connection.
+     * notification may be due, the session ends with its connection, or the node is short of memory.
      */
     private boolean needsPromptAck() {
         return !isResumable()
+                || session.admission().isUnderPressure()
                 || unacknowledged.hasReroutableStanza()
                 || !shared.wakeup().sleepTimeout(session).isZero();
     }
