@@ -120,9 +120,7 @@ final class HostileClientsIT {
         HostileVisitor.Site site = new HostileVisitor.Site(
                 cluster.nodes(), serverPort, features.downloadPath(), linkGuests, focusPassword);
         try (HostileVisitor visitor = new HostileVisitor(Identity.GATEWAY, site, SEED)) {
-            visitor.connectAsGateway();
-            visitor.loginAsFocus();
-            visitor.loginAsParticipant();
+            ServiceAbuses.checkAdmission(visitor);
         }
         plan().forEach(visit -> visits.add(threads.submit(() -> run(visit, site))));
         Set<String> alarms = new TreeSet<>();

@@ -17,6 +17,17 @@ final class ServiceAbuses {
 
     private ServiceAbuses() {}
 
+    /** Throws unless a gateway can connect and a participant can create a poll. Visitors would ignore those refusals. */
+    static void checkAdmission(HostileVisitor visitor) throws IOException {
+        visitor.connectAsGateway();
+        String room = "check@conference." + JITSI_DOMAIN;
+        join(visitor.loginAsFocus(), room, "focus");
+        RawClient participant = visitor.loginAsParticipant();
+        join(participant, room, participant.jid().substring(0, 8));
+        participant.write(newPoll("p"));
+        participant.await("senderId");
+    }
+
     /** Sends as many contacts to an offline user and to one who does not read, reads large items, and uses the privileges. */
     static void floodAsGateway(HostileVisitor visitor) {
         String domain = GATEWAY + "." + TestCluster.DOMAIN;
@@ -56,13 +67,14 @@ final class ServiceAbuses {
         visitor.repeat(1, once -> {
             RawClient focus = visitor.loginAsFocus();
             join(focus, room, "focus");
+            focus.discardInput();
             visitor.repeat(20, session -> {
                 RawClient participant = visitor.loginAsParticipant();
                 join(participant, room, participant.jid().substring(0, 8));
+                participant.discardInput();
                 visitor.repeat(
                         10,
-                        index -> participant.write(poll("'command':'new-poll','pollId':'p" + session + "-" + index
-                                + "','question':'" + TEXT.substring(0, 3_500) + "','answers':[{'name':'yes'}]")));
+                        index -> participant.write(newPoll("p" + session + "-" + index)));
                 participant.write(requests.repeat(100));
             });
         });
@@ -72,7 +84,11 @@ final class ServiceAbuses {
         client.write(
                 "<presence to='" + room + "/" + nickname + "'><x xmlns='http://jabber.org/protocol/muc'/></presence>");
         client.await("code=.110");
-        client.discardInput();
+    }
+
+    private static String newPoll(String id) {
+        return poll("'command':'new-poll','pollId':'" + id + "','question':'" + TEXT.substring(0, 3_500)
+                + "','answers':[{'name':'yes'}]");
     }
 
     private static String poll(String members) {
