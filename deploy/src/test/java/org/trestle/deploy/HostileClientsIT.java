@@ -366,9 +366,13 @@ final class HostileClientsIT {
     private void awaitBaseline(Map<String, Double> budgetsBefore, List<Long> heapsBefore) throws Exception {
         long deadline = System.nanoTime() + RECOVERY_TIMEOUT.toNanos();
         List<String> excess;
+        int polls = 0;
         do {
             LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
             excess = excessBudgets(budgetsBefore);
+            if (!excess.isEmpty() && ++polls % 20 == 0) {
+                System.out.println("still above the baseline: " + excess);
+            }
             if (excess.isEmpty()) {
                 excess = excessHeaps(heapsBefore);
             }

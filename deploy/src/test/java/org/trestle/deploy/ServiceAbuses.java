@@ -72,9 +72,7 @@ final class ServiceAbuses {
                 RawClient participant = visitor.loginAsParticipant();
                 join(participant, room, participant.jid().substring(0, 8));
                 participant.discardInput();
-                visitor.repeat(
-                        10,
-                        index -> participant.write(newPoll("p" + session + "-" + index)));
+                visitor.repeat(10, index -> participant.write(newPoll("p" + session + "-" + index)));
                 participant.write(requests.repeat(100));
             });
         });

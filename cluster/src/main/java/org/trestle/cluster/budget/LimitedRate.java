@@ -101,7 +101,7 @@ public enum LimitedRate {
     STORE_READ_BYTES(
             new RateLimit(16L << 20, Duration.ofSeconds(2)),
             "Data that the requests of a principal load from the store; a read counts as at least 4 KiB. For free identities, the rest of a read counts 16 times, and each class may load four times as much.",
-            "The principal's next read waits."),
+            "The principal's next read waits. A request of a free identity that has waited for 10 s gets `resource-constraint`."),
     ARCHIVED_BYTES(
             new RateLimit(256L << 20, Duration.ofDays(1)),
             "Messages that a local principal adds to archives: a quarter of the archive quota, and at least 16 MiB. Anonymous users and guests may each add four times as much in total. Imports are not counted.",

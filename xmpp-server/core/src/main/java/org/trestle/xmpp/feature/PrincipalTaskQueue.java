@@ -1,8 +1,10 @@
 package org.trestle.xmpp.feature;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.trestle.cluster.budget.BudgetShares;
 import org.trestle.cluster.budget.Principal;
@@ -21,10 +23,21 @@ public final class PrincipalTaskQueue {
     /** A waiting request holds its parsed elements, which occupy about this multiple of its serialized size. */
     private static final int PARSED_FACTOR = 3;
 
+    /**
+     * How long the request of a free identity may wait. Its reads are slow when they are large, so a backlog could
+     * otherwise delay its whole group for minutes, with replies that nobody awaits any more.
+     */
+    static final Duration MAX_WAIT_OF_FREE_IDENTITIES = Duration.ofSeconds(10);
+
+    private static final String TOO_MANY_WAITING =
+            "too many requests are waiting for the server's storage; try again later";
+
+    private final LongSupplier nanoTime;
     private final BudgetShares shares;
     private final AccountTaskQueue queue = new AccountTaskQueue();
 
-    public PrincipalTaskQueue(ResourceBudget budget) {
+    public PrincipalTaskQueue(ResourceBudget budget, LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
         this.shares = budget.perPrincipal();
     }
 
@@ -40,12 +53,17 @@ public final class PrincipalTaskQueue {
         Principal principal = requester.principal();
         long bytes = TASK_BYTES + (long) requestBytes * PARSED_FACTOR;
         if (!shares.tryAcquire(principal, bytes)) {
-            return refusal("too many requests are waiting for the server's storage; try again later");
+            return refusal(TOO_MANY_WAITING);
         }
-        return queue.submit(
-                        principal.payers().get(0),
-                        loop,
-                        () -> requester.abandoned().getAsBoolean() ? refusal("the session has closed") : task.get())
+        long submitted = nanoTime.getAsLong();
+        return queue.submit(principal.payers().get(0), loop, () -> {
+                    if (requester.abandoned().getAsBoolean()) {
+                        return refusal("the session has closed");
+                    }
+                    boolean overdue = principal.type().hasFreeIdentities()
+                            && nanoTime.getAsLong() - submitted > MAX_WAIT_OF_FREE_IDENTITIES.toNanos();
+                    return overdue ? refusal(TOO_MANY_WAITING) : task.get();
+                })
                 .whenComplete((result, failure) -> shares.release(principal, bytes));
     }
 

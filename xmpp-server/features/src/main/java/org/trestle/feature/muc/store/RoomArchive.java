@@ -72,10 +72,12 @@ public final class RoomArchive {
         this.timers = services.timers();
 
         this.rooms = rooms;
-        this.queries = new PrincipalTaskQueue(new ResourceBudget(
-                LimitedResource.ROOM_ARCHIVE_QUERIES,
-                LimitedResource.ROOM_ARCHIVE_QUERIES.heapBytes(),
-                services.registry()));
+        this.queries = new PrincipalTaskQueue(
+                new ResourceBudget(
+                        LimitedResource.ROOM_ARCHIVE_QUERIES,
+                        LimitedResource.ROOM_ARCHIVE_QUERIES.heapBytes(),
+                        services.registry()),
+                services.timers()::nanos);
         this.monitor = new BackgroundTaskHealth("room-archive", services.registry());
     }
 

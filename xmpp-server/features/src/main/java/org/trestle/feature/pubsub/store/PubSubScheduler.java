@@ -23,8 +23,12 @@ public final class PubSubScheduler {
 
     public PubSubScheduler(FeatureServices services) {
         this.services = services;
-        this.queue = new PrincipalTaskQueue(new ResourceBudget(
-                LimitedResource.PUBSUB_REQUESTS, LimitedResource.PUBSUB_REQUESTS.heapBytes(), services.registry()));
+        this.queue = new PrincipalTaskQueue(
+                new ResourceBudget(
+                        LimitedResource.PUBSUB_REQUESTS,
+                        LimitedResource.PUBSUB_REQUESTS.heapBytes(),
+                        services.registry()),
+                services.timers()::nanos);
     }
 
     /** Returns the session with this address if it is on this node. */
