@@ -416,4 +416,12 @@ final class DoctorTest {
         String report = runDoctor(0);
         assertTrue(report.contains("if site east fails now, the cluster stops until another site takes over"), report);
     }
+
+    @Test
+    void aWitnessThatAnswersNoQueryCausesNoFinding() throws Exception {
+        node.sites.layout("east west witness");
+        node.zones.server("10.61.7.53", FakeZones.correctZone(".*xmpp3.*", ""));
+        String report = runDoctor(0);
+        assertFalse(report.contains("xmpp3") || report.contains("10.61.7.3"), report);
+    }
 }

@@ -8,6 +8,7 @@ import {query} from '../api.js';
  * @typedef {object} Edge
  * @property {string} name
  * @property {string} address the address that the nodes dial
+ * @property {string} [site]
  * @property {boolean} draining
  * @property {number} clients
  * @property {{node: string, up: boolean, lastError?: string}[]} tunnels
@@ -52,7 +53,7 @@ function render({edges, published, unresponsiveNodes}) {
   const columns = [{name: t('name')}, {name: t('edge.tunnels')}, {name: t('edge.public'), lesser: true}, {name: t('edge.relay')}, {name: t('edge.clients'), number: true}];
   return [
     table(t('edges'), columns, edges.map((edge) => [
-      el('span', {}, edge.name, ' ', edge.draining && el('span', {class: 'badge rest'}, t('role.draining'))),
+      el('span', {}, edge.name, ' ', edge.site && el('bdi', {class: 'badge rest'}, edge.site), ' ', edge.draining && el('span', {class: 'badge rest'}, t('role.draining'))),
       tunnels(edge, unresponsiveNodes), el('bdi', {class: 'mono'}, edge.publicAddress ?? '–'), relay(edge), formatNumber(edge.clients)])),
     ...edges.flatMap((edge) => edge.tunnels.filter((tunnel) => !tunnel.up && tunnel.lastError).map((tunnel) =>
       el('p', {class: 'small'}, el('b', {}, t('edge.tunnel', {node: tunnel.node, edge: edge.name})), ' ', english(tunnel.lastError ?? '')))),
