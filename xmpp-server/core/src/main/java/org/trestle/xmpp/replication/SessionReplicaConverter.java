@@ -106,7 +106,7 @@ final class SessionReplicaConverter {
             session.suspend();
         }
         session.lifecycle().establish();
-        session.renewCredential();
+        session.login().renew();
     }
 
     private static boolean isSuspended(ClientSession session) {

@@ -37,14 +37,12 @@ import org.trestle.xmpp.stream.XmppStream;
 public final class ClientSession extends Endpoint {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
-    private static final SessionAttribute<LoginCredential> CREDENTIAL = SessionAttribute.of(
-            "credential", LoginCredential.UNRECORDED, LoginCredential::decode, LoginCredential::encode);
-
     private final FullJid jid;
     private volatile ConferenceUrlParameters query;
     private final Sessions sessions;
     private final SessionPresence presenceState;
     private final SessionLifecycle lifecycle;
+    private final SessionLogin login;
     private final SessionAttributes attributes = new SessionAttributes();
     private final StreamManagementOperations manager;
     private final SenderStanzaSequencer order;
@@ -62,16 +60,7 @@ public final class ClientSession extends Endpoint {
         this.query = stream.query();
         this.sessions = sessions;
         this.lifecycle = new SessionLifecycle(phase);
-        if (phase != Phase.RESTORING) {
-            LoginCredential login = stream.credential();
-            attributes.put(
-                    CREDENTIAL,
-                    login != null
-                            ? login
-                            : sessions.enforcer()
-                                    .revocations()
-                                    .issue(jid.bareJid().toString(), ""));
-        }
+        this.login = new SessionLogin(this, sessions.enforcer());
         this.presenceState = new SessionPresence(this, sessions);
         this.manager = sessions.sessionContext().streamManagers().apply(this);
         this.order = new SenderStanzaSequencer(context().router().paths(), loop(), false);
@@ -101,30 +90,11 @@ public final class ClientSession extends Endpoint {
 
     /** Returns the login that this session was derived from. Runs on the session's event loop. */
     public LoginCredential credential() {
-        return get(CREDENTIAL).orDevice(DeviceNames.of(jid.bareJid().toString(), jid.resource(), id()));
+        return login.credential();
     }
 
-    private boolean isRevoked() {
-        return sessions.enforcer().revocations().isRevoked(jid.bareJid().toString(), credential());
-    }
-
-    /** Ends the session if its credential has been revoked. Runs on the session's event loop. */
-    void endIfRevoked() {
-        if (!isRestoring() && isRevoked()) {
-            end(RevocationEnforcer.LOGGED_OUT);
-        }
-    }
-
-    /**
-     * Takes over the login of the session's new stream after a resumption or a move to this node. A session that was
-     * revoked meanwhile ends instead. Runs on the session's event loop.
-     */
-    public void renewCredential() {
-        LoginCredential later = stream().credential();
-        if (later != null && !isRevoked()) {
-            set(CREDENTIAL, get(CREDENTIAL).resumedWith(later));
-        }
-        runLater(this::endIfRevoked);
+    public SessionLogin login() {
+        return login;
     }
 
     public SessionLifecycle lifecycle() {
@@ -278,26 +248,9 @@ public final class ClientSession extends Endpoint {
         rebindGuard = new RebindOrderGuard(context().nanos());
     }
 
-    /**
-     * Returns whether a forwarded stanza is out of order, because a later stanza from the same sender has already
-     * arrived. Runs on the session's event loop.
-     *
-     * @param hops how often the stanza was rerouted or received from another node
-     */
-    public boolean isOvertaken(Stanza stanza, int hops) {
-        RebindOrderGuard guard = rebindGuard;
-        return guard != null && guard.isOvertaken(stanza, hops);
-    }
-
-    /** Returns whether stanzas may still be in flight to a session that this one has replaced. Runs on the event loop. */
-    public boolean hasJustReplacedAnother() {
-        return rebindGuard != null;
-    }
-
-    /** Returns whether a numbered stanza for the replaced session arrives after a later one. Runs on the event loop. */
-    public boolean isResentLate(String sequenceId, int number) {
-        RebindOrderGuard guard = rebindGuard;
-        return guard != null && guard.isResentLate(sequenceId, number);
+    /** Returns the guard while stanzas may be in flight to the replaced session, or else null. Runs on the event loop. */
+    public @Nullable RebindOrderGuard rebindGuard() {
+        return rebindGuard;
     }
 
     // The following methods support replication and migration between nodes.

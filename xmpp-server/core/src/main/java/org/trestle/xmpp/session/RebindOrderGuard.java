@@ -14,7 +14,7 @@ import org.trestle.xmpp.endpoint.EndpointContext;
  * sender has sent directly. Such overtaken stanzas must not be delivered. The guard is active for a limited time and a
  * limited number of senders. Confined to the session's event loop.
  */
-final class RebindOrderGuard {
+public final class RebindOrderGuard {
     /** The number of senders that are tracked. Reordering is not detected for further senders. */
     static final int MAX_SENDERS = 1_000;
 
@@ -45,7 +45,7 @@ final class RebindOrderGuard {
      *
      * @param hops the router's hop count, which is at most 1 for a stanza sent directly to this session
      */
-    boolean isOvertaken(Stanza stanza, int hops) {
+    public boolean isOvertaken(Stanza stanza, int hops) {
         Jid from = stanza.from();
         if (from == null || (stanza instanceof Message && stanza.child("delay", "urn:xmpp:delay") != null)) {
             return false;
@@ -65,7 +65,7 @@ final class RebindOrderGuard {
      * Returns whether a stanza with a higher sequence number has already arrived. Hop counts miss that if the sender has
      * moved too, and itself resends a stanza that was in flight to the previous session.
      */
-    boolean isResentLate(String sequenceId, int number) {
+    public boolean isResentLate(String sequenceId, int number) {
         Integer highest = highestNumbers.get(sequenceId);
         if (highest != null && number - highest < 0) {
             return true;

@@ -75,7 +75,7 @@ public final class RevocationEnforcer implements AutoCloseable {
         waiting.getOrDefault(account, Set.of()).forEach(WaitingStream::check);
         for (Binding binding : cluster.directory().bindings(account)) {
             if (endpoints.get(binding.session()) instanceof ClientSession session) {
-                session.onLoop(session::endIfRevoked);
+                session.onLoop(session.login()::endIfRevoked);
             }
         }
     }

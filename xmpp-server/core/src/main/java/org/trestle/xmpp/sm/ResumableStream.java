@@ -465,7 +465,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             session.query(query);
             session.replicateState();
         }
-        session.renewCredential();
+        session.login().renew();
         return new ResumeResult.Resumed(session, handled());
     }
 

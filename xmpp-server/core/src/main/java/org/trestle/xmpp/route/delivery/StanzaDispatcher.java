@@ -29,6 +29,7 @@ import org.trestle.xmpp.route.bus.RouteOutcome;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.RebindOrderGuard;
 
 /** The last step of routing: passes a stanza to a local endpoint on its event loop, or to another node. */
 public final class StanzaDispatcher {
@@ -192,11 +193,12 @@ public final class StanzaDispatcher {
 
     private void deliver(Endpoint endpoint, RecipientSelectionMode recipient, Envelope envelope) {
         Stanza stanza = envelope.stanza();
-        if (endpoint instanceof ClientSession session && session.isOvertaken(stanza, envelope.hops())) {
+        RebindOrderGuard guard = endpoint instanceof ClientSession session ? session.rebindGuard() : null;
+        if (guard != null && guard.isOvertaken(stanza, envelope.hops())) {
             overtaken(recipient, stanza);
             return;
         }
-        deliverInOrder(endpoint, recipient, envelope);
+        deliverInOrder(endpoint, guard, recipient, envelope);
     }
 
     /** Drops or bounces a stanza that a later one of the same sender has overtaken. */
@@ -208,7 +210,8 @@ public final class StanzaDispatcher {
         }
     }
 
-    private void deliverInOrder(Endpoint endpoint, RecipientSelectionMode recipient, Envelope envelope) {
+    private void deliverInOrder(
+            Endpoint endpoint, @Nullable RebindOrderGuard guard, RecipientSelectionMode recipient, Envelope envelope) {
         Stanza stanza = envelope.stanza();
         Presence presence = stanza instanceof Presence given ? given : null;
         if (envelope.sequenceNumber() != 0 && !endpoint.isNew(envelope.session(), envelope.sequenceNumber())) {
@@ -216,13 +219,10 @@ public final class StanzaDispatcher {
             skipped(endpoint, envelope);
             return;
         }
-        if (envelope.sequenceNumber() != 0
-                && endpoint instanceof ClientSession session
-                && session.hasJustReplacedAnother()) {
+        if (envelope.sequenceNumber() != 0 && endpoint instanceof ClientSession session && guard != null) {
             // Treat a late stanza as if this node had rerouted it from the previous session. A message that the
-            // previous
-            // session's node has forwarded may be behind a later one from the log.
-            boolean isLate = session.isResentLate(envelope.session(), envelope.sequenceNumber());
+            // previous session's node has forwarded may be behind a later one from the log.
+            boolean isLate = guard.isResentLate(envelope.session(), envelope.sequenceNumber());
             if (stanza instanceof Message message && (isLate || envelope.hops() > 1)) {
                 stanza = UndeliveredStanzaPolicy.withDelayStamp(message, session.since());
             } else if (isLate && stanza instanceof Iq iq && iq.isRequest()) {
