@@ -1,9 +1,11 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
@@ -82,6 +84,23 @@ final class ComponentLossTest {
         expect(standby, 41, 50);
         standby.expectNothing();
         alice.expectNothing();
+    }
+
+    @Test
+    void aStanzaThatWaitsForTheNextConnectionIsNotAcknowledged() throws Exception {
+        alice.enable(true, 0);
+        cluster.node(0).component("cb1");
+        cluster.settleAll();
+        cluster.kill(cluster.node(0));
+        cluster.declareLost(cluster.node(0));
+        write(alice, 1, 1);
+        CompletableFuture<Integer> acknowledged = alice.safe();
+        pass(1);
+        assertFalse(acknowledged.isDone());
+
+        expect(cluster.node(1).component("cb1"), 1, 1);
+        pass(1);
+        assertEquals(1, ArchiveFixture.await(acknowledged));
     }
 
     /** The bridge notices the failure first, and reconnects before the node is declared lost. */

@@ -139,7 +139,14 @@ public final class Router implements StanzaRouter {
         returnedStanzas = new ReturnedStanzaHandler(
                 directory, domains, delivery, undelivered, bounces, meters, this::dispatch, components::isOwn);
         failover = new FailoverRouter(
-                failoverBuffer, presenceTracker, link, undelivered, this::dispatch, meters, hooks::lastRoomMessageOf);
+                failoverBuffer,
+                presenceTracker,
+                link,
+                undelivered,
+                this::dispatch,
+                meters,
+                hooks::lastRoomMessageOf,
+                components::awaitForwarded);
         logDispatcher = new CommittedMessageDispatcher(
                 dependencies, link, bounces, failover, meters, hooks.beforeLogDelivery());
         hooks.logRouter(new CommittedMessageRouter(directory, hooks, logDispatcher));

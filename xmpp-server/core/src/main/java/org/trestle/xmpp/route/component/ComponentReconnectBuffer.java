@@ -2,8 +2,10 @@ package org.trestle.xmpp.route.component;
 
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -48,6 +50,7 @@ final class ComponentReconnectBuffer implements ClusterSessionDirectory.Listener
     private static final class StanzaQueue {
         final List<Envelope> all = new ArrayList<>();
         final List<RoutingCharge> charges = new ArrayList<>();
+        final Set<String> sequenceIds = new HashSet<>();
         long bytes;
         /**
          * Whether these stanzas must wait until older stanzas for the component have been confirmed, even if the
@@ -121,6 +124,14 @@ final class ComponentReconnectBuffer implements ClusterSessionDirectory.Listener
         return add(domain, queue, envelope);
     }
 
+    /** Returns whether this event loop has buffered a stanza of the sender. */
+    boolean holds(String sequenceId) {
+        return !queues.isEmpty()
+                && queues.entrySet().stream()
+                        .anyMatch(queue -> queue.getKey().loop().inEventLoop()
+                                && queue.getValue().sequenceIds.contains(sequenceId));
+    }
+
     /** Removes and returns the stanzas that this event loop has buffered for the component. */
     List<Envelope> drain(String domain) {
         StanzaQueue queue = queues.isEmpty() ? null : remove(new QueueKey(domain, loop.get()));
@@ -144,6 +155,7 @@ final class ComponentReconnectBuffer implements ClusterSessionDirectory.Listener
         queue.bytes += charge.bytes();
         queue.charges.add(charge);
         queue.all.add(envelope);
+        queue.sequenceIds.add(envelope.sequenceId());
         return true;
     }
 

@@ -200,6 +200,20 @@ final class ComponentResendQueue {
         return Outcome.SENT;
     }
 
+    /** Returns whether this event loop keeps a stanza of the sender for a connection that is gone. */
+    boolean mayResend(String sequenceId) {
+        for (ConnectionQueue queue : queues.values()) {
+            if (queue.loop.inEventLoop()
+                    && !queue.isSettled()
+                    && !isAttached(queue)
+                    && queue.unconfirmed.stream()
+                            .anyMatch(each -> each.sequenceId().equals(sequenceId))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Applies the receipts from another node. Thread-safe. */
     void written(Frame.Receipts receipts) {
         receipts.numbersByQueue().forEach((id, number) -> {

@@ -3,7 +3,10 @@ package org.trestle.xmpp.route.component;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -14,6 +17,7 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.time.Timers;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -35,7 +39,10 @@ import org.trestle.xmpp.route.delivery.StanzaDispatcher;
  * sender's node can resend it to the next connection. Thread-safe.
  */
 public final class ComponentRouter implements ComponentDelivery, ClusterSessionDirectory.Listener {
+    private static final Duration FORWARDING_CHECK_INTERVAL = Duration.ofMillis(100);
+
     private final Cluster cluster;
+    private final Timers timers;
     private final RoutingFrameSender link;
     private final ComponentDeliveryAckSender receipts;
     private final ComponentReconnectBuffer reconnectBuffer;
@@ -54,6 +61,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
             RouteMeters meters,
             Consumer<Envelope> onUnknownOutcome) {
         this.cluster = parts.cluster();
+        this.timers = parts.timers();
         this.link = link;
         ClusterSessionDirectory directory = cluster.directory();
         receipts = new ComponentDeliveryAckSender(link, parts.timers());
@@ -93,6 +101,19 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         } else {
             execute(loop, () -> closingConnections.route(domain, envelope, excludedConnection));
         }
+    }
+
+    /**
+     * Returns a stage that completes when the caller should ask again, or null if no stanza of the sender waits on this
+     * node for a component's next connection. Must be called on the sender's event loop.
+     */
+    public @Nullable CompletionStage<?> awaitForwarded(String sequenceId) {
+        if (!reconnectBuffer.holds(sequenceId) && !resendQueue.mayResend(sequenceId)) {
+            return null;
+        }
+        CompletableFuture<Void> later = new CompletableFuture<>();
+        timers.after(FORWARDING_CHECK_INTERVAL, () -> later.complete(null));
+        return later;
     }
 
     private EventExecutor senderLoop(Envelope envelope) {

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
@@ -28,7 +29,9 @@ public final class FailoverRouter implements FailoverRouting {
     private final StanzaDispatcher.Rerouter rerouter;
     private final RouteMeters meters;
     private final ToIntFunction<String> lastCommitted;
+    private final Function<String, @Nullable CompletionStage<?>> forComponents;
 
+    /** @param forComponents like {@link #awaitForwarded}, for the stanzas that wait for a component */
     public FailoverRouter(
             FailoverBuffer failoverBuffer,
             PresenceTracker presenceTracker,
@@ -36,7 +39,9 @@ public final class FailoverRouter implements FailoverRouting {
             UndeliveredStanzaPolicy undelivered,
             StanzaDispatcher.Rerouter rerouter,
             RouteMeters meters,
-            ToIntFunction<String> lastCommitted) {
+            ToIntFunction<String> lastCommitted,
+            Function<String, @Nullable CompletionStage<?>> forComponents) {
+        this.forComponents = forComponents;
         this.failoverBuffer = failoverBuffer;
         this.presenceTracker = presenceTracker;
         this.link = link;
@@ -58,7 +63,8 @@ public final class FailoverRouter implements FailoverRouting {
 
     @Override
     public @Nullable CompletionStage<?> awaitForwarded(String sequenceId) {
-        return failoverBuffer.awaitForwarded(sequenceId);
+        CompletionStage<?> forwarded = failoverBuffer.awaitForwarded(sequenceId);
+        return forwarded == null ? forComponents.apply(sequenceId) : forwarded;
     }
 
     @Override
