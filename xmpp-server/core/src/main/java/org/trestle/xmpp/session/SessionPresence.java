@@ -23,6 +23,9 @@ import org.trestle.protocol.xml.Namespaces;
  * recipients of its directed presence. Confined to the session's event loop.
  */
 public final class SessionPresence {
+    /** One timeout fails all commands that a node has queued, so an overloaded log can fail several attempts in a row. */
+    private static final int MAX_PUBLISH_ATTEMPTS = 4;
+
     private static final long MAX_DIRECTED_BYTES = 512 * 1024;
 
     /**
@@ -146,16 +149,19 @@ public final class SessionPresence {
     }
 
     private CompletionStage<Void> publish(Presence sent, byte[] attributes) {
-        // Clients do not repeat a presence after an error, and would stay unavailable. The update is idempotent, so
-        // retry once.
-        CompletionStage<Void> written = sessions.publish(session, attributes)
-                .exceptionallyComposeAsync(
-                        failure -> session.isClosed() || session.willResend()
-                                ? CompletableFuture.failedFuture(failure)
-                                : sessions.publish(session, published),
-                        session::onLoop);
+        CompletionStage<Void> written = publish(attributes, MAX_PUBLISH_ATTEMPTS);
         session.pending(sent, written);
         return written;
+    }
+
+    /** Clients do not repeat a presence after an error, and would stay unavailable. The update is idempotent. */
+    private CompletionStage<Void> publish(byte[] attributes, int attempts) {
+        return sessions.publish(session, attributes)
+                .exceptionallyComposeAsync(
+                        failure -> attempts == 1 || session.isClosed() || session.willResend()
+                                ? CompletableFuture.failedFuture(failure)
+                                : publish(published, attempts - 1),
+                        session::onLoop);
     }
 
     /** Estimates the heap that the last broadcast presence and the recipients of directed presence occupy, in bytes. */
