@@ -5,6 +5,7 @@ import io.netty.util.concurrent.EventExecutor;
 import java.time.Instant;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 
@@ -93,6 +94,12 @@ public interface NodeBus {
      * the resent frame.
      */
     void onAcknowledged(Runnable task);
+
+    /**
+     * Like {@link #onAcknowledged}, but the nodes that match {@code mayFailTogether} must also have replicated the effects
+     * of the frames. This node keeps a frame until then, which does not help if both nodes fail.
+     */
+    void onReplicated(Predicate<NodeId> mayFailTogether, Runnable task);
 
     /**
      * Asks the other nodes to acknowledge the calling event loop's frames now, instead of with their next periodic

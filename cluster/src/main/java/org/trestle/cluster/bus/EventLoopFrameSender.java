@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeBus.SendResult;
 import org.trestle.cluster.api.NodeId;
@@ -21,6 +22,7 @@ import org.trestle.cluster.time.Timers;
  */
 final class EventLoopFrameSender {
     private static final Duration CHECK_INTERVAL = IncomingFrames.ACK_INTERVAL;
+    private static final int CHECKS_PER_REQUEST = 10;
 
     /** Up to this size, copying a frame is cheaper than a composite buffer. */
     private static final int MAX_COPIED_BYTES = 4 << 10;
@@ -41,16 +43,19 @@ final class EventLoopFrameSender {
     private long toReturnBytes;
     private Runnable afterReturn = () -> {};
     private boolean checkScheduled;
+    private int checksWhileAwaiting;
     private final List<Awaited> awaited = new ArrayList<>();
 
     /**
      * A task that runs once other nodes have acknowledged the frames sent so far.
      *
      * @param numbers for each link, the sequence number that must be acknowledged
+     * @param mustPass the nodes whose {@linkplain FrameHeader#PASSED second acknowledgement} is needed
      * @param awaitsResend whether undeliverable frames were waiting to be resent when the task was registered; if so,
      *     the task also waits until the resent frames are acknowledged
      */
-    private record Awaited(Map<OutgoingFrames, Long> numbers, boolean awaitsResend, Runnable task) {}
+    private record Awaited(
+            Map<OutgoingFrames, Long> numbers, Predicate<NodeId> mustPass, boolean awaitsResend, Runnable task) {}
 
     EventLoopFrameSender(PeerTransportNodeBus bus, EventExecutor loop, Timers timers, int lane) {
         this.timers = timers;
@@ -195,17 +200,21 @@ final class EventLoopFrameSender {
             link.passed(ack.number());
         } else {
             link.acknowledge(ack.number(), ack.urgent());
-            checkAwaited();
         }
+        checkAwaited();
     }
 
-    void onAcknowledged(Runnable task) {
+    void onAcknowledged(Predicate<NodeId> mustPass, Runnable task) {
         Map<OutgoingFrames, Long> numbers = new HashMap<>();
-        links.values().stream().filter(link -> !link.isEmpty()).forEach(link -> numbers.put(link, link.next() - 1));
+        for (OutgoingFrames link : links.values()) {
+            if (!link.isEmpty() || (!link.retainsNothing() && mustPass.test(link.node()))) {
+                numbers.put(link, link.next() - 1);
+            }
+        }
         if (numbers.isEmpty() && toReturn.isEmpty()) {
             task.run();
         } else {
-            awaited.add(new Awaited(numbers, !toReturn.isEmpty(), task));
+            awaited.add(new Awaited(numbers, mustPass, !toReturn.isEmpty(), task));
             scheduleCheck();
         }
     }
@@ -213,10 +222,23 @@ final class EventLoopFrameSender {
     void requestAcknowledgements() {
         for (OutgoingFrames link : links.values()) {
             if (!link.isEmpty() && !link.isWaiting()) {
-                ByteBuf request = ByteBufAllocator.DEFAULT.buffer(FrameHeader.LENGTH);
-                new FrameHeader(link.sender(), link.receiver(), lane, FrameHeader.ACK_REQUEST, true).write(request);
-                bus.writeToLink(link.node(), request);
-                bus.flush(link.node());
+                requestAcknowledgement(link);
+            }
+        }
+    }
+
+    private void requestAcknowledgement(OutgoingFrames link) {
+        ByteBuf request = ByteBufAllocator.DEFAULT.buffer(FrameHeader.LENGTH);
+        new FrameHeader(link.sender(), link.receiver(), lane, FrameHeader.ACK_REQUEST, true).write(request);
+        bus.writeToLink(link.node(), request);
+        bus.flush(link.node());
+    }
+
+    /** A second acknowledgement that was lost with its connection is repeated only on request. */
+    private void requestOverdueAcknowledgements() {
+        for (OutgoingFrames link : links.values()) {
+            if (link.isEmpty() && awaited.stream().anyMatch(each -> each.numbers.containsKey(link))) {
+                requestAcknowledgement(link);
             }
         }
     }
@@ -229,9 +251,13 @@ final class EventLoopFrameSender {
         awaited.clear();
         for (Awaited each : now) {
             Map<OutgoingFrames, Long> numbers = each.numbers;
-            numbers.entrySet().removeIf(one -> one.getKey().acknowledged() >= one.getValue());
+            numbers.entrySet()
+                    .removeIf(one -> one.getKey().acknowledged() >= one.getValue()
+                            && (one.getKey().released() >= one.getValue()
+                                    || !each.mustPass.test(one.getKey().node())));
             if (each.awaitsResend || numbers.keySet().stream().anyMatch(link -> links.get(link.node()) != link)) {
-                onAcknowledged(each.task); // The undeliverable frames were resent; wait for their acknowledgements too.
+                // The undeliverable frames were resent; wait for their acknowledgements too.
+                onAcknowledged(each.mustPass, each.task);
             } else if (numbers.isEmpty()) {
                 each.task.run();
             } else {
@@ -265,6 +291,9 @@ final class EventLoopFrameSender {
         }
         returnFrames();
         checkAwaited();
+        if (!awaited.isEmpty() && ++checksWhileAwaiting % CHECKS_PER_REQUEST == 0) {
+            requestOverdueAcknowledgements();
+        }
         if (waits || !toReturn.isEmpty() || !awaited.isEmpty()) {
             scheduleCheck();
         }

@@ -111,6 +111,11 @@ final class OutgoingFrames {
         return acknowledged;
     }
 
+    /** Returns the number of frames that are no longer retained, normally because of their second acknowledgement. */
+    long released() {
+        return acknowledged - acked.size();
+    }
+
     /** Returns whether some frames have not been written to a link yet. */
     boolean isWaiting() {
         return written < unacknowledged.size();

@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -180,11 +181,16 @@ public final class PeerTransportNodeBus implements NodeBus {
 
     @Override
     public void onAcknowledged(Runnable task) {
+        onReplicated(node -> false, task);
+    }
+
+    @Override
+    public void onReplicated(Predicate<NodeId> mayFailTogether, Runnable task) {
         EventLoopFrameSender sender = sender();
         if (sender.loop().inEventLoop()) {
-            sender.onAcknowledged(task);
+            sender.onAcknowledged(mayFailTogether, task);
         } else {
-            sender.loop().execute(() -> sender.onAcknowledged(task));
+            sender.loop().execute(() -> sender.onAcknowledged(mayFailTogether, task));
         }
     }
 
@@ -209,7 +215,9 @@ public final class PeerTransportNodeBus implements NodeBus {
     private void onAllAcknowledged(Runnable task) {
         onAll(
                 (sender, done) -> done.run(),
-                () -> onAll((sender, done) -> sender.loop().execute(() -> sender.onAcknowledged(done)), task));
+                () -> onAll(
+                        (sender, done) -> sender.loop().execute(() -> sender.onAcknowledged(node -> false, done)),
+                        task));
     }
 
     private void onAll(BiConsumer<EventLoopFrameSender, Runnable> work, Runnable task) {

@@ -5,6 +5,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
@@ -89,6 +90,16 @@ final class DelegatingBus implements NodeBus {
             task.run();
         } else {
             bus.onAcknowledged(task);
+        }
+    }
+
+    @Override
+    public void onReplicated(Predicate<NodeId> mayFailTogether, Runnable task) {
+        NodeBus bus = current;
+        if (bus == null) {
+            task.run();
+        } else {
+            bus.onReplicated(mayFailTogether, task);
         }
     }
 

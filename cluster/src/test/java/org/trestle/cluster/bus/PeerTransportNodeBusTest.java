@@ -161,6 +161,22 @@ final class PeerTransportNodeBusTest {
     }
 
     @Test
+    void aFrameIsReplicatedWhenTheFramesThatItCausedAreAcknowledged() {
+        b.bus.receive((from, frame) -> b.bus.sendOrQueue(C, number(frame.readInt())));
+        List<String> events = new ArrayList<>();
+        a.bus.sendOrQueue(B, number(1));
+        a.bus.onReplicated(B::equals, () -> events.add("replicated"));
+        a.bus.onAcknowledged(() -> events.add("acknowledged"));
+        pass(2_000);
+        assertEquals(List.of("acknowledged"), events);
+
+        End c = new End(C);
+        pass(2_000);
+        assertEquals(List.of(1), c.received);
+        assertEquals(List.of("acknowledged", "replicated"), events);
+    }
+
+    @Test
     void busyEventLoopsDoNotStretchTheWaitForTheFramesOfALostNode() {
         Timers busy = new Timers() {
             @Override

@@ -309,6 +309,12 @@ abstract class TestNodeBus implements NodeBus {
         task.run();
     }
 
+    /** The nodes of a test cluster have no sites, and this bus has no second acknowledgement. */
+    @Override
+    public void onReplicated(Predicate<NodeId> mayFailTogether, Runnable task) {
+        onAcknowledged(task);
+    }
+
     /** Only {@link #returnsOnRequest} leaves frames for lost nodes waiting, and they then wait for an explicit request. */
     @Override
     public boolean hasPendingReturns() {
