@@ -289,6 +289,12 @@ final class RoutingAndSessionWiring {
         }
 
         @Override
+        public boolean awaitsSnapshotAfterMove(String session) {
+            SessionReplicas known = store;
+            return known != null && known.awaitsSnapshotAfterMove(session);
+        }
+
+        @Override
         public boolean collectsMessages(String session) {
             SessionReplicas known = store;
             return known != null && known.collectsMessages(session);

@@ -11,7 +11,9 @@ import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Presence;
@@ -206,6 +208,7 @@ final class FailoverRaceTest extends ArchiveFixture {
                 "the session has moved", () -> standby.directory.waiting().isEmpty());
         alice.chat(bob.jid, "during the move");
         cluster.settleAll();
+        cluster.timers.advance(Duration.ofMillis(1)); // A queued stanza whose time is 0 counts as not sent yet.
         loseNode(0);
         standby.jammed(false);
         cluster.settleAll();
@@ -281,6 +284,79 @@ final class FailoverRaceTest extends ArchiveFixture {
 
         next.expectPresence(Presence.Type.AVAILABLE, next.jid);
         next.expectMessage("offline");
+    }
+
+    @Test
+    void aSessionSurvivesTheFailureOfTheNodeThatIsRestoringIt() throws Exception {
+        String id = enabled(bob);
+        sendDirectly(alice, "before the move");
+        cluster.settleAll();
+        TestCluster.Node previous = cluster.node(1);
+        Function<byte[], CompletionStage<byte[]>> handover = previous.answers.get("session-copy");
+        previous.answers.put("session-copy", request -> new CompletableFuture<>());
+        bob.resuming(cluster.node(2), new Peer(cluster.loop(), (BareJid) bob.jid.bare()), id, 0);
+        awaitBobOn(cluster.node(2));
+        cluster.settleAll();
+        sendDirectly(alice, "direct");
+        alice.chat(bob.jid, "archived");
+        cluster.settleAll();
+        for (int round = 0; round < 4; round++) { // The sender's node learns that both messages are replicated.
+            cluster.timers.advance(Duration.ofMillis(100));
+            cluster.settleAll();
+        }
+        previous.answers.put("session-copy", handover);
+        loseNode(2);
+        cluster.settleAll();
+
+        Peer resumed = resumed(bob, 1, id, 0, 0);
+        resumed.expectMessage("before the move");
+        resumed.expectMessage("direct");
+        resumed.expectMessage("archived");
+        resumed.expectNothing();
+    }
+
+    @Test
+    void aPreviousNodeCollectsMessagesForTheNextOneWhoseStandbyItIs() throws Exception {
+        String id = enabled(bob);
+        TestCluster.Node next = cluster.node(0);
+        assertEquals(cluster.node(1).id, next.standbys.standbyOf(next.id));
+        cluster.log().lag(cluster.node(1).id, true); // It applies the move and the message in one batch.
+        next.dropsFrames = FrameType::isReplication;
+        bob.resuming(next, new Peer(cluster.loop(), (BareJid) bob.jid.bare()), id, 0);
+        awaitBobOn(next);
+        alice.chat(bob.jid, "during the move");
+        loseNode(0);
+        cluster.log().lag(cluster.node(1).id, false);
+        cluster.settleAll();
+
+        resumed(bob, 2, id, 0, 0).expectMessage("during the move");
+    }
+
+    @Test
+    void aStandbyThatIsFencedWhileItAdoptsASessionStillHandsItOver() throws Exception {
+        String id = enabled(bob);
+        sendDirectly(alice, "queued");
+        cluster.settleAll();
+        TestCluster.Node standby = cluster.node(2);
+        standby.jammed(true); // The handover waits for the last frames of the lost node.
+        loseNode(1);
+        bob.resuming(standby, new Peer(cluster.loop(), (BareJid) bob.jid.bare()), id, 0);
+        FederatedNetwork.awaitCondition(
+                "the session has moved", () -> standby.directory.waiting().isEmpty());
+        standby.serve(false);
+        cluster.settle();
+        standby.recover();
+        standby.jammed(false);
+        cluster.settleAll();
+
+        resumed(bob, 0, id, 0, 0).expectMessage("queued");
+    }
+
+    private void awaitBobOn(TestCluster.Node node) throws Exception {
+        FederatedNetwork.awaitCondition(
+                "the session has moved",
+                () -> node.directory.bindings(bob.jid.bare().toString()).stream()
+                        .anyMatch(session -> session.node().equals(node.id)));
     }
 
     /** Returns a list that collects copies of the replication frames that the node sends from now on. */

@@ -11,6 +11,12 @@ public interface SessionReplicas {
     boolean collectsMessages(String session);
 
     /**
+     * Returns whether the session has moved to a node that has not replicated it to this one yet. Its stanzas from the log
+     * must then be appended even if its previous object is still registered on this node.
+     */
+    boolean awaitsSnapshotAfterMove(String session);
+
+    /**
      * Adds a stanza from the replicated log to this node's replica of a session. The node that hosts the session
      * delivers the same stanza to the client, unless that node has failed.
      *

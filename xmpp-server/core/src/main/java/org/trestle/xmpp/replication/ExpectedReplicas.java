@@ -11,22 +11,27 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
+import org.trestle.xmpp.policy.StreamManagementLimits;
 
 /**
  * Collects the stanzas from the log for sessions whose first snapshot is about to arrive, because they were just bound to or moved
  * to a node whose standby this node is. That node may apply the log later than this one, so its snapshot may lack stanzas that
- * this node has already derived. Without these, the session would miss them if its node failed. Thread-safe.
+ * this node has already derived. Without these, the session would miss them if its node failed. The stanzas that a moving session's
+ * new node has buffered are collected too. Thread-safe.
  */
 final class ExpectedReplicas {
 
-    /** How long a snapshot is expected. It exceeds the time until a silent node is declared lost. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    /** How long a snapshot is expected. It exceeds the time until a silent node is declared lost, even by a new leader. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** @param index the log index of the bind or move */
-    private record Expectation(NodeId node, long index, boolean isMove) {}
+    /**
+     * @param move the move that has brought the session to the node, or null if it was bound there
+     */
+    private record Expectation(NodeId node, @Nullable SessionMove move) {}
 
     private final Map<String, Expectation> expectations = new ConcurrentHashMap<>();
     private final BoundedSessionReplicaMap collected;
+    private final Object adding = new Object();
     private final ResourceBudget budget;
     private final Timers timers;
 
@@ -37,19 +42,46 @@ final class ExpectedReplicas {
     }
 
     /** Starts to collect stanzas for a session, unless memory is short. */
-    void add(Binding binding, long index, boolean isMove) {
+    void add(Binding binding, @Nullable SessionMove move) {
         if (!budget.admits(0, Priority.ANONYMOUS)) {
             return;
         }
         String session = binding.session();
-        Expectation expectation = new Expectation(binding.node(), index, isMove);
-        expectations.put(session, expectation);
-        collected.put(session, SessionReplica.empty(binding.account() + '/' + binding.resource()));
+        Expectation expectation = new Expectation(binding.node(), move);
+        synchronized (adding) {
+            SessionReplica early = move == null ? null : collected.remove(move.id());
+            expectations.put(session, expectation);
+            collected.put(
+                    session,
+                    early == null ? SessionReplica.empty(binding.account() + '/' + binding.resource()) : early);
+        }
         timers.after(TIMEOUT, () -> {
             if (expectations.remove(session, expectation)) {
                 collected.remove(session);
             }
         });
+    }
+
+    /** Adds a stanza that a session's new node has buffered. Until this node has applied the move, its ID is the key. */
+    void addBuffered(String session, BufferedStanzaRecord record, StreamManagementLimits limits) {
+        String moveId = SessionMove.id(session, record.moveIndex());
+        synchronized (adding) {
+            Expectation expectation = expectations.get(session);
+            boolean isApplied =
+                    expectation != null && expectation.move != null && expectation.move.index() == record.moveIndex();
+            if (!isApplied && !collected.containsKey(moveId)) {
+                collected.put(moveId, SessionReplica.empty(record.address()));
+                timers.after(TIMEOUT, () -> collected.remove(moveId));
+            }
+            append(isApplied ? session : moveId, replica -> replica.addBuffered(record, limits));
+        }
+    }
+
+    /** Returns the move that has brought the session to this node, if the snapshot after it is still expected. */
+    @Nullable
+    SessionMove moveTo(String session, NodeId node) {
+        Expectation expectation = expectations.get(session);
+        return expectation != null && expectation.node.equals(node) ? expectation.move : null;
     }
 
     boolean contains(String session) {
@@ -59,7 +91,7 @@ final class ExpectedReplicas {
     /** Returns whether the session is expected after a move. Only then is it known to be resumable. */
     boolean isMoving(String session) {
         Expectation expectation = expectations.get(session);
-        return expectation != null && expectation.isMove;
+        return expectation != null && expectation.move != null;
     }
 
     /** See {@link SessionReplica#appendFromLog}. */

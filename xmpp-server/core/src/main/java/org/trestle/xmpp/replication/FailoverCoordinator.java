@@ -124,7 +124,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
      */
     @Override
     public void suspended(Binding before, Binding after) {
-        store.suspended(before, after);
+        store.suspended(before, after, migration::fetchAgain);
         if (!acceptsSessions) {
             return;
         }
@@ -149,7 +149,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
         } else {
             // There is no replica yet. First process the remaining frames from the lost node, because they may contain
             // the session's first snapshot.
-            store.whenDrained(before.node(), () -> takeOver(after));
+            store.lost().whenDrained(before.node(), () -> takeOver(after));
         }
     }
 
@@ -159,19 +159,20 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
      */
     @Override
     public void moved(Binding before, Binding after) {
+        SessionMove move = SessionMove.of(cluster, before);
         if (hasServed) {
-            store.moved(before, after);
-            store.expect(after, true);
+            store.moved(before, move);
+            store.expect(after, move);
         }
         if (acceptsSessions && after.node().equals(cluster.self())) {
-            migration.movedHere(before, after, !hasServed);
+            migration.movedHere(before, after, move, !hasServed);
         }
     }
 
     @Override
     public void bound(Binding binding) {
         if (hasServed) {
-            store.expect(binding, false);
+            store.expect(binding, null);
         }
     }
 

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.replication;
 
-import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -8,9 +7,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
@@ -49,18 +48,16 @@ final class HandoverFallback {
     }
 
     /**
-     * Returns the state of a session from its previous node or from that node's standby. Must be called while the log entry
-     * of the move is being applied.
+     * Returns the state of a session from its previous node or from that node's standby.
      *
-     * @param before the session's directory entry before the move
      * @param handover the answer of the previous node
      */
-    CompletionStage<SessionReplica> guard(Binding before, CompletionStage<SessionReplica> handover) {
-        NodeId standby = cluster.standbys().standbyOf(before.node());
-        if (standby == null || before.waiting() || cluster.level() < Cluster.LEVEL_DURABLE_STANDBY) {
+    CompletionStage<SessionReplica> guard(SessionMove move, CompletionStage<SessionReplica> handover) {
+        NodeId standby = move.standby();
+        if (standby == null) {
             return handover;
         }
-        Fetch fetch = new Fetch(before.node(), standby, store.moveId(before.session()));
+        Fetch fetch = new Fetch(move.from(), standby, move.id());
         CompletableFuture<SessionReplica> result = new CompletableFuture<>();
         pending.put(fetch, result);
         handover.whenComplete((state, failure) -> {
@@ -75,6 +72,38 @@ final class HandoverFallback {
         return result.whenComplete((state, failure) -> pending.remove(fetch));
     }
 
+    /**
+     * Like {@link #guard}, for the move of a session to a node that has failed since. The previous node may have been lost
+     * too, but still answers if it was only fenced.
+     */
+    CompletionStage<SessionReplica> guardAgain(SessionMove move, CompletionStage<SessionReplica> handover) {
+        NodeId standby = move.standby();
+        CompletableFuture<SessionReplica> result = new CompletableFuture<>();
+        boolean asksBoth = standby != null && store.lost().isLostAfter(move.from(), move.index());
+        CompletionStage<?> answers = (asksBoth ? handover : guard(move, handover)).thenAccept(result::complete);
+        if (standby != null && asksBoth) {
+            answers = CompletableFuture.allOf(
+                    answers.toCompletableFuture(),
+                    fetchReplica(standby, move.id())
+                            .thenAccept(result::complete)
+                            .toCompletableFuture());
+        }
+        answers.exceptionally(failure -> {
+            result.completeExceptionally(failure);
+            return null;
+        });
+        // A node that has evicted the state does not answer, and a call to this node itself has no timeout.
+        Timers.Timer timer = timers.after(
+                TIMEOUT, () -> result.completeExceptionally(new TimeoutException("no node has the session's state")));
+        return result.whenComplete((replica, failure) -> timer.cancel());
+    }
+
+    private CompletionStage<SessionReplica> fetchReplica(NodeId standby, String moveId) {
+        return cluster.rpc()
+                .call(standby, SUBJECT, moveId.getBytes(StandardCharsets.UTF_8))
+                .thenApply(SessionReplica::readHandover);
+    }
+
     private boolean isUp(NodeId node) {
         return cluster.status().peers().stream().anyMatch(peer -> peer.id().equals(node) && peer.up());
     }
@@ -84,10 +113,8 @@ final class HandoverFallback {
             CompletableFuture<SessionReplica> result = fetch.node.equals(node) ? pending.remove(fetch) : null;
             if (result != null) {
                 // A failure is only logged: the previous node may still answer, and the timeout covers the other cases.
-                cluster.rpc()
-                        .call(fetch.standby, SUBJECT, fetch.moveId.getBytes(StandardCharsets.UTF_8))
-                        .thenAccept(
-                                state -> result.complete(SessionReplica.readHandover(Unpooled.wrappedBuffer(state))))
+                fetchReplica(fetch.standby, fetch.moveId)
+                        .thenAccept(result::complete)
                         .exceptionally(failure -> {
                             LOG.info(
                                     "node={} did not hand over the replica of a moving session: {}",

@@ -60,6 +60,12 @@ final class MigratedSessionStateCache {
         });
     }
 
+    boolean contains(String move) {
+        synchronized (lock) {
+            return entries.containsKey(move);
+        }
+    }
+
     /** Records that a state has been sent, after which it may be evicted. */
     void fetched(String move, int bytes) {
         synchronized (lock) {

@@ -1,14 +1,13 @@
 package org.trestle.xmpp.replication;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
@@ -37,14 +36,9 @@ final class ReplicaStore implements SessionReplicas {
     static final int DELETE = 0;
     static final int SNAPSHOT = 1;
 
-    /**
-     * How long this node keeps the state of a session that has moved away, so that the session's new node can still
-     * fetch it.
-     */
-    static final Duration HANDOVER_RETENTION = Duration.ofSeconds(30);
+    /** The record of a stanza for a session that is still being restored. It requires feature level 6. */
+    static final int BUFFERED = 17;
 
-    private static final String MOVE_ID_SEPARATOR = " at ";
-    private static final int HANDOVER_SHARE_DIVISOR = 8;
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
     private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
 
@@ -58,6 +52,9 @@ final class ReplicaStore implements SessionReplicas {
     private final BoundedSessionReplicaMap replicas;
     private final ExpectedReplicas expected;
     private final ReplicaRecovery recovery;
+    private final HandoverStates handovers;
+    private final LostNodes lost;
+
     /** For each session, the node that sent its replica. */
     private final Map<String, NodeId> sources = new ConcurrentHashMap<>();
 
@@ -71,9 +68,7 @@ final class ReplicaStore implements SessionReplicas {
     private final Set<String> outdated = ConcurrentHashMap.newKeySet();
 
     /** The sessions whose replica is handed over as soon as the last frames of their lost node have arrived. */
-    private final Set<String> awaitingFrames = ConcurrentHashMap.newKeySet();
-
-    private final MigratedSessionStateCache handovers;
+    private final Map<String, Departure> awaitingFrames = new ConcurrentHashMap<>();
 
     /**
      * The last move of a session away from the node that had sent its replica.
@@ -83,9 +78,6 @@ final class ReplicaStore implements SessionReplicas {
     private record Departure(String moveId, long index, NodeId source, int committed) {}
 
     private final Map<String, Departure> departures = new ConcurrentHashMap<>();
-
-    /** For each node, completes when the last frames from before its latest loss have arrived. */
-    private final Map<NodeId, CompletableFuture<Void>> drained = new ConcurrentHashMap<>();
 
     /**
      * The payload of the last room stanza that was added to a replica. The replicas of a room's occupants share one
@@ -119,13 +111,19 @@ final class ReplicaStore implements SessionReplicas {
         this.replicas = new BoundedSessionReplicaMap(budget, priorities, this::onDiscarded);
         this.expected = new ExpectedReplicas(budget, priorities, timers);
         this.recovery = new ReplicaRecovery(cluster, endpoints, budget, timers);
-        this.handovers =
-                new MigratedSessionStateCache(timers, HANDOVER_RETENTION, budget.limit() / HANDOVER_SHARE_DIVISOR);
+        this.handovers = new HandoverStates(router, timers, budget.limit());
+        this.lost = new LostNodes(cluster);
     }
 
     @Override
     public boolean hasReplica(String session) {
         return replicas.containsKey(session) || expected.isMoving(session);
+    }
+
+    @Override
+    public boolean awaitsSnapshotAfterMove(String session) {
+        SessionReplica replica = replicas.get(session);
+        return expected.isMoving(session) || (replica != null && replica.interruptedMove() != 0);
     }
 
     @Override
@@ -149,6 +147,10 @@ final class ReplicaStore implements SessionReplicas {
         while (frame.isReadable()) {
             String session = StanzaCodec.text(frame);
             int kind = frame.getByte(frame.readerIndex());
+            if (kind == BUFFERED) {
+                applyBuffered(session, BufferedStanzaRecord.read(frame.skipBytes(1)));
+                continue;
+            }
             if (kind != DELETE && kind != SNAPSHOT && !from.equals(sources.getOrDefault(session, from))) {
                 // A record of the session's previous node has arrived late, for example after a partition. It changes
                 // that node's state of the session, and would corrupt the counts and the queue of the newer replica.
@@ -165,6 +167,7 @@ final class ReplicaStore implements SessionReplicas {
             if (kind == DELETE) {
                 frame.skipBytes(1);
                 replicas.remove(session);
+                expected.remove(session, from);
                 ended.remove(session);
             } else if (snapshot != null) {
                 applySnapshot(from, session, snapshot);
@@ -197,6 +200,18 @@ final class ReplicaStore implements SessionReplicas {
                 && SessionReplicaConverter.moveIndex(snapshot) < SessionReplicaConverter.moveIndex(current);
     }
 
+    private void applyBuffered(String session, BufferedStanzaRecord record) {
+        SessionReplica replica = replicas.get(session);
+        if (replica != null && replica.interruptedMove() == record.moveIndex()) {
+            synchronized (replica) {
+                replica.addBuffered(record, limits);
+            }
+            replicas.changed(session);
+        } else {
+            expected.addBuffered(session, record, limits);
+        }
+    }
+
     private void applySnapshot(NodeId from, String session, SessionReplica snapshot) {
         SessionReplica previous = replicas.get(session);
         replicas.put(session, snapshot);
@@ -218,14 +233,24 @@ final class ReplicaStore implements SessionReplicas {
         }
     }
 
-    /** Prepares for the first snapshot of a session that was bound or has moved, if this node is the standby of its node. */
-    void expect(Binding binding, boolean isMove) {
-        if (cluster.self().equals(cluster.standbys().standbyOf(binding.node()))) {
-            expected.add(binding, directory.appliedIndex(), isMove);
-            if (isMove) {
+    /**
+     * Prepares for the first snapshot of a session, if this node is the standby of its node.
+     *
+     * @param move the move that has brought the session there, or null if it was just bound
+     */
+    void expect(Binding binding, @Nullable SessionMove move) {
+        if (cluster.self().equals(cluster.standbys().standbyOf(binding.node()))
+                && (move == null || !hasSnapshotAfter(binding.session(), move))) {
+            expected.add(binding, move);
+            if (move != null) {
                 endpoints.invalidateLookups();
             }
         }
+    }
+
+    private boolean hasSnapshotAfter(String session, SessionMove move) {
+        SessionReplica replica = replicas.get(session);
+        return replica != null && SessionReplicaConverter.moveIndex(replica) >= move.index();
     }
 
     /**
@@ -269,11 +294,7 @@ final class ReplicaStore implements SessionReplicas {
         }
         if (binding.waiting() && binding.node().equals(cluster.self())) {
             end(binding);
-            cluster.bus().loop().execute(() -> {
-                synchronized (replica) {
-                    replica.rerouteUnacknowledged(router, session);
-                }
-            });
+            rerouteUnacknowledged(session, replica);
         } else {
             recovery.add(binding);
         }
@@ -296,82 +317,71 @@ final class ReplicaStore implements SessionReplicas {
         return binding != null && binding.session().equals(session) ? binding : null;
     }
 
-    /**
-     * Returns the ID under which a session's new node fetches its state from the previous node. Must be called while
-     * the log entry that moves the session is being applied. The ID consists of the session ID and that entry's log
-     * index. While the cluster is compatible with an earlier release, it is the session ID alone.
-     */
-    String moveId(String session) {
-        return cluster.level() >= Cluster.LEVEL_DURABLE_STANDBY
-                ? session + MOVE_ID_SEPARATOR + directory.appliedIndex()
-                : session;
-    }
-
-    /**
-     * Returns the encoded state of a session that is moving away from this node. If {@code moveId} is only a session
-     * ID, without a log index, the state can be fetched only once. A later move of that session uses the same ID and
-     * must not get stale state.
-     */
-    CompletionStage<byte[]> handoverState(String moveId) {
-        return handovers.fetch(moveId, moveId.contains(MOVE_ID_SEPARATOR));
-    }
-
-    MigratedSessionStateCache handovers() {
+    HandoverStates handovers() {
         return handovers;
     }
 
-    /**
-     * Returns the future for the encoded state of a session that is moving away from this node. A future is used
-     * because the new node may ask for the state before this node has applied the move's log entry.
-     */
-    private CompletableFuture<byte[]> handoverFuture(String moveId) {
-        return handovers.state(moveId);
-    }
-
-    private void completeHandover(String moveId, SessionReplica replica, int committed) {
-        ByteBuf out = Unpooled.buffer(512);
-        synchronized (replica) {
-            replica.committed(committed);
-            replica.writeForHandover(out);
-        }
-        handoverFuture(moveId).complete(ByteBufUtil.getBytes(out));
-    }
-
-    private static IllegalStateException unknownSession() {
-        return new IllegalStateException("this node has neither the session nor a replica of it");
+    LostNodes lost() {
+        return lost;
     }
 
     /**
      * Records which node hosted a session that now awaits takeover by this node. Replication frames from that node,
      * including the session's first snapshot, may still be in flight.
+     *
+     * <p>If the session was still moving to that node, its replica is put together from the state before the move and the
+     * stanzas that this node has collected since.
+     *
+     * @param fetch fetches the state before a move from other nodes
      */
-    void suspended(Binding before, Binding after) {
-        if (after.node().equals(cluster.self())) {
-            sources.put(after.session(), before.node());
+    void suspended(Binding before, Binding after, Function<SessionMove, CompletionStage<SessionReplica>> fetch) {
+        if (!after.node().equals(cluster.self())) {
+            return;
         }
+        String session = after.session();
+        sources.put(session, before.node());
+        SessionMove move = expected.moveTo(session, before.node());
+        if (move == null || cluster.level() < Cluster.LEVEL_VERIFIED_DATA || hasSnapshotAfter(session, move)) {
+            return;
+        }
+        SessionReplica collected = expected.remove(session);
+        if (collected == null) {
+            return;
+        }
+        // A replica from before the move is at hand if this node was the standby of the previous node too.
+        Departure departure = departures.getOrDefault(session, awaitingFrames.get(session));
+        departures.remove(session);
+        SessionReplica earlier = removeReplica(session);
+        boolean hasEarlier = false;
+        if (earlier != null && departure != null && departure.moveId.equals(move.id())) {
+            provide(session, earlier, departure);
+            hasEarlier = true;
+        }
+        boolean isGone = move.from().equals(before.node()) || lost.isLostAfter(move.from(), move.index());
+        CompletionStage<SessionReplica> state = hasEarlier && isGone
+                ? handovers.fetch(move.id()).thenApply(SessionReplica::readHandover)
+                : fetch.apply(move);
+        synchronized (collected) {
+            collected.continueInterruptedMove(move.index(), state);
+        }
+        replicas.put(session, collected);
     }
 
     /** Prepares the state of a session that has moved away from this node, for its new node to fetch. */
-    void moved(Binding before, Binding after) {
+    void moved(Binding before, SessionMove move) {
         String session = before.session();
         boolean movesFromReplica = before.waiting() && before.node().equals(cluster.self());
-        if (!movesFromReplica && departures.remove(session) != null && replicas.containsKey(session)) {
-            outdated.add(session);
+        if (!movesFromReplica && departures.containsKey(session) && replicas.containsKey(session)) {
+            outdated.add(session); // The replica is still right for the first move, whose new node may have failed.
         }
+        NodeId source = sources.get(session);
         if (!before.node().equals(cluster.self())) {
-            if (before.node().equals(sources.get(session))) {
+            if (before.node().equals(source) && !outdated.contains(session)) {
                 departures.put(
-                        session,
-                        new Departure(
-                                moveId(session),
-                                directory.appliedIndex(),
-                                before.node(),
-                                router.lastCommitted(session)));
+                        session, new Departure(move.id(), move.index(), before.node(), router.lastCommitted(session)));
             }
             return;
         }
-        String moveId = moveId(session);
-        NodeId source = sources.get(session);
         int committed = router.lastCommitted(session);
         // If the session was running on this node, hand over the state of the local session object. This also applies
         // to a session that awaits takeover because this node was fenced, provided that this node has recovered and
@@ -380,69 +390,87 @@ final class ReplicaStore implements SessionReplicas {
                 && (!before.waiting() || cluster.self().equals(source))) {
             fromLog.now(local.loop(), () -> {
                 ReplicaWriter.of(local).stopFollowingLog();
-                local.lifecycle().whenRestored(() -> handOver(moveId, local, committed));
+                local.lifecycle().whenRestored(() -> handovers.provide(move.id(), local, committed));
             });
         } else if (before.waiting() && source != null) {
             // The replica follows the log until it is handed over, because the new node may fail before that.
-            handOverWhenDrained(session, new Departure(moveId, directory.appliedIndex(), source, committed));
+            handOverWhenDrained(session, new Departure(move.id(), move.index(), source, committed), false);
         } else {
-            handoverFuture(moveId).completeExceptionally(unknownSession());
+            handovers.refuse(move.id());
         }
     }
 
     /** Returns the replica of a session whose node was lost before it had handed the session over in this move. */
     CompletionStage<byte[]> handOverReplica(String moveId) {
-        String session = moveId.split(MOVE_ID_SEPARATOR, -1)[0];
+        String session = SessionMove.sessionOf(moveId);
         Departure departure = departures.get(session);
-        if (departure == null || !departure.moveId.equals(moveId) || !departures.remove(session, departure)) {
-            return CompletableFuture.failedFuture(unknownSession());
+        if (departure != null && departure.moveId.equals(moveId) && departures.remove(session, departure)) {
+            handOverWhenDrained(session, departure, true);
+        } else if (!handovers.cache().contains(moveId)) {
+            return CompletableFuture.failedFuture(HandoverStates.unknownSession());
         }
-        handOverWhenDrained(session, departure);
-        return handoverState(moveId);
+        return handovers.fetch(moveId);
     }
 
-    private void handOverWhenDrained(String session, Departure move) {
+    /** @param isFirstMove whether no other move has followed the replica's last change, so that it cannot be outdated */
+    private void handOverWhenDrained(String session, Departure move, boolean isFirstMove) {
         // This node may next expect a snapshot from the session's new node.
         SessionReplica collected = expected.remove(session, move.source);
-        awaitingFrames.add(session);
-        whenDrained(move.source, () -> {
+        awaitingFrames.put(session, move);
+        lost.whenDrained(move.source, () -> {
             // If the new node has replicated the session meanwhile, the replica is a newer one and must stay.
-            boolean isReplaced = !move.source.equals(sources.getOrDefault(session, move.source));
+            // This node is itself the source if it was fenced while the session was moving here.
+            NodeId source = sources.getOrDefault(session, move.source);
+            boolean isReplaced = !source.equals(move.source) && !source.equals(cluster.self());
+            if (isFirstMove && !isReplaced) {
+                outdated.remove(session);
+            }
             SessionReplica replica = isReplaced ? null : removeReplica(session);
-            awaitingFrames.remove(session);
-            if (replica == null) {
-                handoverFuture(move.moveId).completeExceptionally(unknownSession());
-                if (collected != null) {
-                    reroute(session, collected, move);
-                }
-                return;
-            }
-            prepend(collected, replica);
-            synchronized (replica) {
-                replica.stopFollowingLog(move.index);
-            }
-            completeHandover(move.moveId, replica, move.committed);
-        });
-    }
-
-    /** Reroutes the archived messages of a session whose snapshot never came. Their senders forgot them at its move. */
-    private void reroute(String session, SessionReplica collected, Departure move) {
-        cluster.bus().loop().execute(() -> {
-            synchronized (collected) {
-                collected.stopFollowingLog(move.index);
-                collected.rerouteFromLog(router, session, timers.now());
+            awaitingFrames.remove(session, move);
+            if (replica != null) {
+                prepend(collected, replica);
+                provide(session, replica, move);
+            } else {
+                refuse(session, collected, move);
             }
         });
     }
 
-    private void handOver(String moveId, ClientSession session, int committed) {
-        if (session.isClosed()) {
-            handoverFuture(moveId).completeExceptionally(unknownSession());
-            return;
+    private void provide(String session, SessionReplica replica, Departure move) {
+        synchronized (replica) {
+            replica.stopFollowingLog(move.index);
         }
-        SessionReplica replica = SessionReplicaConverter.capture(session, router);
-        session.closeAfterMigration();
-        completeHandover(moveId, replica, committed);
+        replica.whenComplete(timers).whenComplete((complete, failure) -> {
+            if (failure == null) {
+                handovers.provide(move.moveId, complete, move.committed);
+            } else {
+                refuse(session, replica, move);
+            }
+        });
+    }
+
+    /** Reroutes what was collected for a session whose state is lost. The senders forgot those stanzas at its move. */
+    private void refuse(String session, @Nullable SessionReplica collected, Departure move) {
+        handovers.refuse(move.moveId);
+        if (collected != null) {
+            cluster.bus().loop().execute(() -> {
+                synchronized (collected) {
+                    collected.stopFollowingLog(move.index);
+                    collected.rerouteUnacknowledged(router, session);
+                    collected.rerouteFromLog(router, session, timers.now());
+                }
+            });
+        }
+    }
+
+    private void rerouteUnacknowledged(String session, SessionReplica replica) {
+        replica.whenComplete(timers)
+                .exceptionally(failure -> replica)
+                .thenAccept(complete -> cluster.bus().loop().execute(() -> {
+                    synchronized (complete) {
+                        complete.rerouteUnacknowledged(router, session);
+                    }
+                }));
     }
 
     /**
@@ -451,7 +479,7 @@ final class ReplicaStore implements SessionReplicas {
      */
     void unbound(Binding binding) {
         departures.remove(binding.session());
-        if (awaitingFrames.contains(binding.session())) {
+        if (awaitingFrames.containsKey(binding.session())) {
             return; // The session's new node still gets the replica, and reroutes its stanzas.
         }
         expected.remove(binding.session());
@@ -464,34 +492,19 @@ final class ReplicaStore implements SessionReplicas {
         }
         SessionReplica replica = removeReplica(binding.session());
         if (replica != null && binding.waiting() && binding.node().equals(cluster.self())) {
-            cluster.bus().loop().execute(() -> replica.rerouteUnacknowledged(router, binding.session()));
-        }
-    }
-
-    /**
-     * Runs {@code task} when the last frames of a lost node have arrived. All sessions share one wait, which starts with the
-     * loss. A later wait would take its full time, because the node may be running again.
-     */
-    void whenDrained(NodeId node, Runnable task) {
-        CompletableFuture<Void> lastFrames = drained.get(node);
-        if (lastFrames == null || lastFrames.isDone()) {
-            task.run();
-        } else {
-            lastFrames.thenRun(() -> cluster.bus().loop().execute(task));
+            rerouteUnacknowledged(binding.session(), replica);
         }
     }
 
     /** Reroutes the unacknowledged stanzas of the sessions that have ended while their node was failing. */
     void nodeLost(NodeId node) {
-        CompletableFuture<Void> lastFrames = new CompletableFuture<>();
-        drained.put(node, lastFrames);
-        cluster.bus().whenDrained(node, () -> lastFrames.complete(null));
+        lost.add(node);
         ended.forEach((session, host) -> {
             if (host.equals(node) && ended.remove(session, host)) {
-                whenDrained(node, () -> {
+                lost.whenDrained(node, () -> {
                     SessionReplica replica = removeReplica(session);
                     if (replica != null) {
-                        cluster.bus().loop().execute(() -> replica.rerouteUnacknowledged(router, session));
+                        rerouteUnacknowledged(session, replica);
                     }
                 });
             }

@@ -17,6 +17,7 @@ import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceSender;
+import org.trestle.xmpp.session.SessionLifecycle;
 import org.trestle.xmpp.sm.ResumableStream;
 import org.trestle.xmpp.sm.StreamManagementReplication;
 import org.trestle.xmpp.sm.UnacknowledgedQueue;
@@ -63,6 +64,10 @@ final class ReplicaWriter implements StreamManagementReplication {
     private int lastIndexInEntry;
 
     private boolean followsLog = true;
+
+    /** The log index of the move that has brought the session to this node, or 0. */
+    private volatile long moveIndex;
+
     private boolean isDirty;
     private boolean isStateDirty;
 
@@ -81,6 +86,9 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     @Override
     public void start() {
+        if (session.lifecycle().ownership() == SessionLifecycle.Ownership.MOVED) {
+            return; // The session has failed over while it was restored. A snapshot would lack its buffered stanzas.
+        }
         mode = Mode.ACTIVE;
         session.memory().replicated(replicator.hasStandby());
         if (replicator.hasStandby()) {
@@ -285,6 +293,15 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     // The following methods support the migration of the session between nodes.
 
+    /** Records the log index of the session's move to this node. Thread-safe. */
+    void arrived(long index) {
+        moveIndex = index;
+    }
+
+    long moveIndex() {
+        return moveIndex;
+    }
+
     /** Called when the session moves on. If it is still being restored, its next node delivers the later log entries. */
     void stopFollowingLog() {
         followsLog = false;
@@ -298,7 +315,12 @@ final class ReplicaWriter implements StreamManagementReplication {
         if (buffered == null) {
             buffered = new ArrayList<>();
         }
-        buffered.add(new StanzaAwaitingReplica(sent, origin.sequenceId(), origin.sequenceNumber()));
+        StanzaAwaitingReplica stanza = new StanzaAwaitingReplica(sent, origin.sequenceId(), origin.sequenceNumber());
+        buffered.add(stanza);
+        // Its sender forgets the stanza once the standby has acknowledged this node's frames.
+        replicator.replicateBuffered(
+                session,
+                new BufferedStanzaRecord(session.address().toString(), moveIndex, origin.logPosition(), stanza));
         session.memory().retain(sent.stanza());
     }
 

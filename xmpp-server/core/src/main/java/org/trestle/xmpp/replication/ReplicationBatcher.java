@@ -5,9 +5,11 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
 import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.xmpp.route.bus.FrameType;
@@ -120,9 +122,15 @@ final class ReplicationBatcher {
     }
 
     /** Runs {@code task} when all other nodes have acknowledged what this event loop has sent so far. */
-    void whenAllPeersAcknowledge(Runnable task) {
+    private void whenAllPeersAcknowledge(Runnable task) {
         flush();
         bus.onAcknowledged(task);
+    }
+
+    /** Like {@link #whenAllPeersAcknowledge}; see {@link NodeBus#onReplicated}. */
+    void whenPeersHaveReplicated(Predicate<NodeId> mayFailTogether, Runnable task) {
+        flush();
+        bus.onReplicated(mayFailTogether, task);
     }
 
     /**

@@ -9,7 +9,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,13 +55,9 @@ final class SessionMigration implements RemoteResumption {
      * A session whose migration to this node is in progress.
      *
      * @param arrived completes with its directory entry when this node has applied a move of the session to itself
-     * @param moveIndex the log index of that move
      */
     private record IncomingSession(
-            ClientSession session,
-            CompletableFuture<Binding> arrived,
-            AtomicLong moveIndex,
-            CompletableFuture<SessionReplica> replica) {}
+            ClientSession session, CompletableFuture<Binding> arrived, CompletableFuture<SessionReplica> replica) {}
 
     private final Sessions sessions;
     private final Cluster cluster;
@@ -83,6 +78,11 @@ final class SessionMigration implements RemoteResumption {
 
     void nodeLost(NodeId node) {
         fallback.nodeLost(node);
+    }
+
+    /** Fetches the state before a move again, because the session's new node has failed before it had replicated it. */
+    CompletionStage<SessionReplica> fetchAgain(SessionMove move) {
+        return fallback.guardAgain(move, replicator.fetch(move, false));
     }
 
     @Override
@@ -161,8 +161,7 @@ final class SessionMigration implements RemoteResumption {
             Supplier<CompletionStage<Optional<Binding>>> move) {
         ClientSession session =
                 sessions.create(knownBinding.session(), jid(knownBinding), stream, SessionLifecycle.Phase.RESTORING);
-        IncomingSession now =
-                new IncomingSession(session, new CompletableFuture<>(), new AtomicLong(), new CompletableFuture<>());
+        IncomingSession now = new IncomingSession(session, new CompletableFuture<>(), new CompletableFuture<>());
         if (incoming.putIfAbsent(session.id(), now) != null) {
             return CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
@@ -177,12 +176,7 @@ final class SessionMigration implements RemoteResumption {
                 .thenCompose(moved -> moved.isEmpty()
                         ? CompletableFuture.completedFuture(null)
                         : now.replica.thenApply(replica -> (Runnable) () -> SessionReplicaConverter.restore(
-                                session,
-                                replica,
-                                moved.get(),
-                                now.moveIndex.get(),
-                                acknowledged,
-                                sessions.sessionContext())))
+                                session, replica, moved.get(), acknowledged, sessions.sessionContext())))
                 .whenComplete((restore, failed) -> session.onLoop(() -> {
                     incoming.remove(session.id());
                     endpoints.setExpected(session.id(), false);
@@ -284,7 +278,7 @@ final class SessionMigration implements RemoteResumption {
      *
      * @param isReplay whether this node is replaying old log entries at startup
      */
-    void movedHere(Binding before, Binding after, boolean isReplay) {
+    void movedHere(Binding before, Binding after, SessionMove move, boolean isReplay) {
         if (!isIncoming(after.session()) && !isReplay && cluster.bus().loop() instanceof EventLoop loop) {
             // This node requested the move, but stopped waiting for it: the request timed out before its log entry was
             // committed. This node may even be fenced by now. Restore the session without a connection, so that the
@@ -298,11 +292,11 @@ final class SessionMigration implements RemoteResumption {
         IncomingSession now = incoming.get(after.session());
         if (now != null) {
             boolean isRecovered = endpoints.get(after.session()) != null;
-            now.moveIndex.set(cluster.directory().appliedIndex());
+            ReplicaWriter.of(now.session).arrived(move.index());
             now.arrived.complete(after);
             sessions.register(now.session);
             sessions.sessionContext().failover().releaseBuffered(after);
-            fallback.guard(before, replicator.fetch(before)).whenComplete((replica, failed) -> {
+            fallback.guard(move, replicator.fetch(move, before.waiting())).whenComplete((replica, failed) -> {
                 if (failed != null) {
                     now.replica.completeExceptionally(failed);
                 } else if (before.waiting() && !isRecovered) {

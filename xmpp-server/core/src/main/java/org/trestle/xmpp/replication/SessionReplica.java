@@ -11,7 +11,10 @@ import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.time.Timers;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
@@ -86,6 +89,14 @@ final class SessionReplica {
     private boolean followsLog = true;
     private int committed;
 
+    /** The stanzas that the session's node has accepted before it had the session's state. */
+    private List<StanzaAwaitingReplica> buffered = List.of();
+
+    /** The state before an interrupted move. While it is set, this replica has only the stanzas since that move. */
+    private volatile @Nullable EarlierState earlier;
+
+    private record EarlierState(long moveIndex, CompletionStage<SessionReplica> replica) {}
+
     SessionReplica(
             String address,
             SessionState state,
@@ -155,6 +166,10 @@ final class SessionReplica {
         LogPosition position = origin.logPosition();
         StanzaCodec.number(out, position.index());
         StanzaCodec.number(out, position.indexInEntry());
+        writeWithLength(out, sent);
+    }
+
+    static void writeWithLength(ByteBuf out, UnacknowledgedQueue.SentStanza sent) {
         int lengthIndex = out.writerIndex();
         out.writeInt(0);
         write(out, sent);
@@ -258,7 +273,11 @@ final class SessionReplica {
             bytes += stanza.footprint();
             sharedBytes += logStanza.sharedBytes;
         }
-        return fromLog.size() + unacknowledged.size() <= limits.stanzas() && bytes <= limits.bytes();
+        return fits(limits);
+    }
+
+    private boolean fits(StreamManagementLimits limits) {
+        return fromLog.size() + unacknowledged.size() + buffered.size() <= limits.stanzas() && bytes <= limits.bytes();
     }
 
     /**
@@ -288,6 +307,56 @@ final class SessionReplica {
             bytes -= later.stanza.footprint();
             sharedBytes -= later.sharedBytes;
         }
+    }
+
+    // The following methods continue a session whose node has failed before it had restored the session.
+
+    /** Adds a stanza that the session's node has buffered. Returns false if the queued stanzas exceed the limits. */
+    boolean addBuffered(BufferedStanzaRecord record, StreamManagementLimits limits) {
+        buffered = buffered.isEmpty() ? new ArrayList<>() : buffered;
+        buffered.add(record.stanza());
+        bytes += record.stanza().sent().stanza().footprint();
+        advanceLogPosition(record.position().index(), record.position().indexInEntry());
+        return fits(limits);
+    }
+
+    /** Makes this replica, which has collected the stanzas since a move, follow the state before that move. */
+    void continueInterruptedMove(long moveIndex, CompletionStage<SessionReplica> state) {
+        earlier = new EarlierState(moveIndex, state);
+    }
+
+    /** Returns the log index of the move before which this replica lacks the state, or 0. Thread-safe. */
+    long interruptedMove() {
+        EarlierState state = earlier;
+        return state == null ? 0 : state.moveIndex;
+    }
+
+    /**
+     * Returns this replica or, after an interrupted move, the earlier state with this replica's stanzas. Fails if that state
+     * is lost. Thread-safe, but must be called only once.
+     */
+    CompletionStage<SessionReplica> whenComplete(Timers timers) {
+        EarlierState state = earlier;
+        return state == null
+                ? CompletableFuture.completedFuture(this)
+                : state.replica.thenApply(base -> appendTo(base, timers.now()));
+    }
+
+    /** Adds the stanzas to the earlier state, in the order in which the failed node would have sent them. */
+    private synchronized SessionReplica appendTo(SessionReplica base, Instant now) {
+        List<UnacknowledgedQueue.SentStanza> queued = base.unacknowledged();
+        base.unacknowledged.clear();
+        for (UnacknowledgedQueue.SentStanza each : queued) {
+            base.add(each.isFromLog() ? new UnacknowledgedQueue.SentStanza(each.stanza(), each.copy(), now, 0) : each);
+        }
+        for (StanzaAwaitingReplica each : StanzaAwaitingReplica.inOrder(buffered)) {
+            if (each.sequenceNumber() == 0 || base.duplicateFilter.isNew(each.sender(), each.sequenceNumber())) {
+                base.add(each.sent());
+            }
+        }
+        base.advanceLogPosition(logIndex, indexInEntry);
+        base.prependFromLog(this);
+        return base;
     }
 
     // The following methods encode and decode a full snapshot of the replica.
@@ -336,7 +405,8 @@ final class SessionReplica {
         out.writeInt(committed);
     }
 
-    static SessionReplica readHandover(ByteBuf in) {
+    static SessionReplica readHandover(byte[] bytes) {
+        ByteBuf in = Unpooled.wrappedBuffer(bytes);
         SessionReplica replica = read(in);
         replica.committed = in.readableBytes() >= Integer.BYTES ? in.readInt() : 0;
         return replica;
@@ -367,8 +437,7 @@ final class SessionReplica {
         StanzaCodec.write(out, sent.stanza());
     }
 
-    private static UnacknowledgedQueue.SentStanza sent(byte[] bytes) {
-        ByteBuf in = Unpooled.wrappedBuffer(bytes);
+    static UnacknowledgedQueue.SentStanza readSent(ByteBuf in) {
         boolean copy = in.readBoolean();
         Instant at = Instant.ofEpochMilli(StanzaCodec.number(in));
         long position = StanzaCodec.number(in);
@@ -432,7 +501,8 @@ final class SessionReplica {
 
     List<UnacknowledgedQueue.SentStanza> unacknowledged() {
         List<UnacknowledgedQueue.SentStanza> all = new ArrayList<>(unacknowledged.size());
-        unacknowledged.forEach(each -> all.add(sent(each)));
+        unacknowledged.forEach(each -> all.add(readSent(Unpooled.wrappedBuffer(each))));
+        buffered.forEach(each -> all.add(each.sent()));
         return all;
     }
 

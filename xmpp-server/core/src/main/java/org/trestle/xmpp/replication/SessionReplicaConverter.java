@@ -23,6 +23,9 @@ final class SessionReplicaConverter {
 
     /** Returns a number that is higher for the replicas of a session's later nodes. Thread-safe. */
     static long moveIndex(SessionReplica replica) {
+        if (replica.interruptedMove() != 0) {
+            return replica.interruptedMove();
+        }
         SessionAttributes attributes = new SessionAttributes();
         synchronized (replica) {
             attributes.putEntries(replica.state().attributes());
@@ -63,21 +66,19 @@ final class SessionReplicaConverter {
      * Restores a session that has moved to this node.
      *
      * @param binding the session's directory entry after the move
-     * @param moveIndex the log index of the move
      * @param acknowledged the number of stanzas that the client reports as received, or null if it is not connected
      */
     static void restore(
             ClientSession session,
             SessionReplica replica,
             Binding binding,
-            long moveIndex,
             @Nullable Integer acknowledged,
             SessionContext context) {
         SessionState state = replica.state();
         Set<String> entries = new HashSet<>(state.attributes());
         session.query(ResumableStream.resumedQuery(SessionUrlParameterCodec.remove(entries), session.query()));
         session.attributes().putEntries(entries);
-        session.attributes().put(MOVE_INDEX, moveIndex);
+        session.attributes().put(MOVE_INDEX, ReplicaWriter.of(session).moveIndex());
         session.attributes().put(SessionAttribute.ROSTER_VERSION, state.rosterVersion());
         session.attributes().put(SessionAttribute.MOTD_SENT, state.motdSent());
         session.presenceState().restore(state.presence(), state.directed(), binding);

@@ -1,7 +1,6 @@
 package org.trestle.xmpp.replication;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -16,12 +15,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -95,13 +96,12 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         this.timers = timers;
         this.store =
                 new ReplicaStore(cluster, endpoints, fromLog, router, timers, limits, memory.replicas(), priorities);
-        this.barrier = new ReplicationBarrier(
-                onComplete -> onAllLoops(ReplicationBatcher::whenAllPeersAcknowledge, onComplete));
-        this.batches = new ReplicaFetchBatcher(cluster.rpc(), store.handovers());
+        this.barrier = new ReplicationBarrier(this::awaitPeers);
+        this.batches = new ReplicaFetchBatcher(cluster.rpc(), store.handovers().cache());
         store.scheduleCleanup();
         subscriptions = List.of(cluster.standbys().onStandbyChange(this::onStandbyChanged), store::close);
 
-        cluster.rpc().register(FETCH_SUBJECT, move -> store.handoverState(text(move)));
+        cluster.rpc().register(FETCH_SUBJECT, move -> store.handovers().fetch(text(move)));
         cluster.rpc().register(HOSTS_SUBJECT, session -> {
             if (!cluster.hasValidLease()) {
                 // Fail the request, so that the session does not move while this node has no valid lease. This node may
@@ -242,6 +242,25 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         }
     }
 
+    /**
+     * Runs one round of the barrier. A stanza for another node of this site would be lost with the site, so the round also
+     * waits until that node has replicated it. That gains nothing if no other site has replicas.
+     */
+    private void awaitPeers(Runnable onComplete) {
+        Sites sites = cluster.sites();
+        String site = sites.siteOf(cluster.self());
+        Predicate<NodeId> mayFailTogether =
+                hasStandbyInOtherSite(site) ? node -> site.equals(sites.siteOf(node)) : node -> false;
+        onAllLoops((batcher, done) -> batcher.whenPeersHaveReplicated(mayFailTogether, done), onComplete);
+    }
+
+    private boolean hasStandbyInOtherSite(String site) {
+        Standby current = standby;
+        return !site.isEmpty()
+                && current != null
+                && !site.equals(cluster.sites().siteOf(current.node()));
+    }
+
     /** Runs {@code work} on every event loop, and then {@code onComplete} once each has called its completion callback. */
     private void onAllLoops(BiConsumer<ReplicationBatcher, Runnable> work, Runnable onComplete) {
         Collection<EventLoop> loops = endpoints.loops();
@@ -274,9 +293,22 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         return false;
     }
 
+    /**
+     * Completes normally if this node may continue without its standby. It may not while a witness leads: two sites without
+     * a link would both continue, and the one that the next leader declares lost would have outdated replicas.
+     */
+    private CompletionStage<?> checkQuorum() {
+        return cluster.tables().barrier().thenCompose(committed -> {
+            NodeId leader = cluster.status().leader();
+            return leader != null && cluster.sites().isWitness(leader)
+                    ? CompletableFuture.failedFuture(new ClusterUnavailableException("a witness is the leader"))
+                    : CompletableFuture.completedFuture(null);
+        });
+    }
+
     private ReplicationBatcher newBatcher(EventLoop loop) {
         TasksAwaitingStandbyAck unconfirmed =
-                new TasksAwaitingStandbyAck(loop, timers, this::isStandbyResponsive, cluster.tables()::barrier);
+                new TasksAwaitingStandbyAck(loop, timers, this::isStandbyResponsive, this::checkQuorum);
         return new ReplicationBatcher(loop, cluster.bus(), unconfirmed, () -> standby, this::scheduleResync);
     }
 
@@ -323,6 +355,13 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     void replicateSnapshot(ClientSession session) {
         ByteBuf out = nextRecord(session).writeByte(ReplicaStore.SNAPSHOT);
         SessionReplicaConverter.capture(session, router).write(out);
+    }
+
+    /** Replicates a stanza for a session that has no state yet. Runs on the session's event loop. */
+    void replicateBuffered(ClientSession session, BufferedStanzaRecord record) {
+        if (hasStandby() && cluster.level() >= Cluster.LEVEL_VERIFIED_DATA) {
+            record.write(nextRecord(session).writeByte(ReplicaStore.BUFFERED));
+        }
     }
 
     /** Deletes the session's replica on the standby. Runs on the session's event loop. */
@@ -383,36 +422,35 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     }
 
     /**
-     * Fetches the state of a session from the node that hosted it, or held its replica, before it moved here. It must
-     * be called while the log entry of that move is being applied.
+     * Fetches the state of a session from the node that hosted it, or held its replica, before a move.
+     *
+     * @param isReplica whether that node held a replica
      */
-    CompletionStage<SessionReplica> fetch(Binding before) {
-        NodeId node = before.node();
-        String move = store.moveId(before.session());
+    CompletionStage<SessionReplica> fetch(SessionMove of, boolean isReplica) {
+        NodeId node = of.from();
+        String move = of.id();
         long since = timers.nanos();
         CompletionStage<byte[]> answer;
         if (node.equals(cluster.self())) {
-            answer = store.handoverState(move);
-        } else if (before.waiting() && cluster.level() >= Cluster.LEVEL_VERIFIED_DATA) {
+            answer = store.handovers().fetch(move);
+        } else if (isReplica && cluster.level() >= Cluster.LEVEL_VERIFIED_DATA) {
             // Only replicas are fetched in batches. A live session may take long to hand over, and would delay the
             // others.
             answer = batches.fetch(node, move).exceptionallyCompose(omitted -> fetchWithRetries(node, move, since));
         } else {
             answer = fetchWithRetries(node, move, since);
         }
-        return answer.thenApply(bytes -> SessionReplica.readHandover(Unpooled.wrappedBuffer(bytes)));
+        return answer.thenApply(SessionReplica::readHandover);
     }
 
     /**
      * Fetches a moving session's state from its previous node. If that fails while this node has no valid lease, the
-     * fetch is retried for up to {@link ReplicaStore#HANDOVER_RETENTION}, which is how long the previous node keeps the
+     * fetch is retried for up to {@link HandoverStates#RETENTION}, which is how long the previous node keeps the
      * state.
      */
     private CompletionStage<byte[]> fetchWithRetries(NodeId node, String move, long since) {
         return attempt(node, move, MAX_FETCH_ATTEMPTS).exceptionallyCompose(failed -> {
-            if (closed
-                    || cluster.hasValidLease()
-                    || timers.nanos() - since > ReplicaStore.HANDOVER_RETENTION.toNanos()) {
+            if (closed || cluster.hasValidLease() || timers.nanos() - since > HandoverStates.RETENTION.toNanos()) {
                 return CompletableFuture.failedFuture(failed);
             }
             CompletableFuture<Void> pause = new CompletableFuture<>();

@@ -35,7 +35,7 @@ public final class UnacknowledgedQueue {
             return new SentStanza(stanza, copy, Instant.EPOCH, 0);
         }
 
-        private boolean isFromLog() {
+        public boolean isFromLog() {
             return position == 0 && at.equals(Instant.EPOCH);
         }
     }

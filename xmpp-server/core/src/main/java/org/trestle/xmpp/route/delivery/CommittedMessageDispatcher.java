@@ -80,6 +80,9 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
     public void deliver(Binding to, Message message, long index, Priority sender, boolean copy) {
         if (endpoints.get(to.session()) instanceof ClientSession session) {
             enqueue(session, message, index, sender, copy);
+            if (delivery.replicas().awaitsSnapshotAfterMove(to.session())) {
+                delivery.replicas().appendFromLog(to.session(), message, index, 0, copy);
+            }
         } else if (delivery.replicas().collectsMessages(to.session())) {
             delivery.replicas().appendFromLog(to.session(), message, index, 0, copy);
         } else if (!to.waiting() && to.node().equals(cluster.self()) && cluster.serving()) {

@@ -192,7 +192,8 @@ final class RoomDelivery {
                 found.here
                         .computeIfAbsent(here.loop(), loop -> new ArrayList<>())
                         .add(new Recipient(each, here));
-            } else if (isReplicatedHere(each)) {
+            }
+            if (needsBackup(each, here)) {
                 found.replicated.add(each);
             }
         }
@@ -221,13 +222,22 @@ final class RoomDelivery {
                 || delivery.replicas().hasReplica(occupant.session());
     }
 
+    /** @param here the occupant's endpoint on this node, which stays registered for a moment after it has moved away */
+    private boolean needsBackup(Occupant occupant, @Nullable Endpoint here) {
+        return here == null
+                ? isReplicatedHere(occupant)
+                : delivery.replicas().awaitsSnapshotAfterMove(occupant.session());
+    }
+
     void send(Occupant occupant, List<Stanza> all, Urgency urgency) {
 
         Endpoint here = endpoints.get(occupant.session());
-        if (here == null) {
+        if (here == null || needsBackup(occupant, here)) {
             for (int i = 0; i < all.size(); i++) {
                 addToReplica(occupant, all.get(i), position + i);
             }
+        }
+        if (here == null) {
             return;
         }
         DeliveryBatch run = new DeliveryBatch(List.of(new Recipient(occupant, here)), hooks);

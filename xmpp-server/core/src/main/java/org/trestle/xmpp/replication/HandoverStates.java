@@ -1,0 +1,72 @@
+package org.trestle.xmpp.replication;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.FailoverRouting;
+
+/** Provides the state of the sessions that have moved away from this node, by the ID of the move. Thread-safe. */
+final class HandoverStates {
+    /** How long the state of a session can be fetched. */
+    static final Duration RETENTION = Duration.ofSeconds(30);
+
+    private static final int BUDGET_DIVISOR = 8;
+
+    private final MigratedSessionStateCache cache;
+    private final FailoverRouting router;
+
+    /** @param replicaBytes the limit of all replicas, a share of which may be kept after it has been fetched */
+    HandoverStates(FailoverRouting router, Timers timers, long replicaBytes) {
+        this.router = router;
+        this.cache = new MigratedSessionStateCache(timers, RETENTION, replicaBytes / BUDGET_DIVISOR);
+    }
+
+    MigratedSessionStateCache cache() {
+        return cache;
+    }
+
+    /**
+     * Returns the encoded state. It may be requested before this node has applied the move. If the ID is not unique, the
+     * state can be fetched only once, because a later move of that session must not get it.
+     */
+    CompletionStage<byte[]> fetch(String moveId) {
+        return cache.fetch(moveId, SessionMove.isUnique(moveId));
+    }
+
+    /**
+     * Provides the state from a replica.
+     *
+     * @param committed the sequence number of the client's last room message in the log before the move
+     */
+    void provide(String moveId, SessionReplica replica, int committed) {
+        ByteBuf out = Unpooled.buffer(512);
+        synchronized (replica) {
+            replica.committed(committed);
+            replica.writeForHandover(out);
+        }
+        cache.state(moveId).complete(ByteBufUtil.getBytes(out));
+    }
+
+    /** Provides the state of a local session, and closes it. Runs on the session's event loop. */
+    void provide(String moveId, ClientSession session, int committed) {
+        if (session.isClosed()) {
+            refuse(moveId);
+            return;
+        }
+        SessionReplica replica = SessionReplicaConverter.capture(session, router);
+        session.closeAfterMigration();
+        provide(moveId, replica, committed);
+    }
+
+    void refuse(String moveId) {
+        cache.state(moveId).completeExceptionally(unknownSession());
+    }
+
+    static IllegalStateException unknownSession() {
+        return new IllegalStateException("this node has neither the session nor a replica of it");
+    }
+}
