@@ -97,6 +97,7 @@ public final class SimulatedMember implements Cluster {
     private final PeerTransportNodeBus bus;
     private final UnacknowledgedFrameStore held;
     private boolean raftSuspended;
+    private boolean isPassingLeadership;
 
     /** Opens the member's log. Must be called on its control thread. */
     public SimulatedMember(
@@ -122,6 +123,9 @@ public final class SimulatedMember implements Cluster {
                 controlTimers,
                 environment.control,
                 LogTuning.LAN.submit());
+        if (environment.placement.witness()) {
+            log.onChange(status -> passLeadershipOn());
+        }
         RaftMemberEpochView members = new RaftMemberEpochView(self(), log, state);
         NodeUpAnnouncer announcer = new NodeUpAnnouncer(
                 new MemberCommandSubmitter(this::log), tables, this::memberRows, state::level, environment.record);
@@ -163,6 +167,17 @@ public final class SimulatedMember implements Cluster {
                 bus.checkEpochs();
             }
         });
+    }
+
+    /** A witness leads only until another member has its newest entries, as with Atomix. */
+    private void passLeadershipOn() {
+        if (!isPassingLeadership && log.status().leading()) {
+            isPassingLeadership = true;
+            environment.control.execute(() -> log.transferLeadership().whenComplete((done, failure) -> {
+                isPassingLeadership = false;
+                passLeadershipOn();
+            }));
+        }
     }
 
     private @Nullable Change memberRows() {

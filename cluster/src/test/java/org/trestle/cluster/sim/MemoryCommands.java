@@ -89,7 +89,7 @@ final class MemoryCommands {
     }
 
     byte[] submitted(DataInputStream in) throws IOException {
-        if (!log.leading()) {
+        if (!log.acceptsCommands()) {
             return NOT_HERE;
         }
         Kind kind = Kind.valueOf(in.readUTF());

@@ -98,7 +98,9 @@ final class MemoryLog implements ReplicatedLog {
         setting.transport.handle("log.submit", (from, body) -> now(MemoryWire.read(body, commands::submitted)));
         setting.transport.handle("log.members", (from, body) -> MemoryWire.read(body, members::asked));
         setting.transport.handle("log.lead", (from, body) -> {
-            votes.elect(false, true);
+            if (part == Part.FOLLOWER) { // The leader repeats its request until it hears of the election.
+                votes.elect(false, true);
+            }
             return now(new byte[0]);
         });
         if (start == ReplicatedLogFactory.Start.BOOTSTRAP && disk.isEmpty()) {
@@ -131,6 +133,10 @@ final class MemoryLog implements ReplicatedLog {
 
     boolean leading() {
         return part == Part.LEADER;
+    }
+
+    boolean acceptsCommands() {
+        return leading() && !members.isPausedForHandOver();
     }
 
     @Nullable

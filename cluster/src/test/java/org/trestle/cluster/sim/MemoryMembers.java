@@ -22,6 +22,8 @@ final class MemoryMembers {
     /** How long joining and removing are retried. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
+    private static final Duration HANDOVER_PAUSE = Duration.ofSeconds(1);
+
     private static final byte[] NOT_NOW = {0};
     private static final byte[] DONE = {1};
 
@@ -29,6 +31,7 @@ final class MemoryMembers {
     private final MemoryApplier applier;
     private final Random random;
     private final Map<CompletableFuture<byte[]>, Long> committing = new HashMap<>();
+    private long pausedUntilNanos;
 
     MemoryMembers(MemoryLog log, MemoryApplier applier, Random random) {
         this.log = log;
@@ -142,8 +145,15 @@ final class MemoryMembers {
     /** Asks the first up-to-date member to start an election immediately. */
     CompletionStage<Void> handOver(long deadline) {
         CompletableFuture<Void> done = new CompletableFuture<>();
+        pausedUntilNanos = log.nanos() + HANDOVER_PAUSE.toNanos();
+        done.whenComplete((none, failure) -> pausedUntilNanos = 0);
         handOver(done, deadline);
         return done;
+    }
+
+    /** Returns whether the leader refuses commands, so that its successor can catch up. */
+    boolean isPausedForHandOver() {
+        return pausedUntilNanos != 0 && log.nanos() - pausedUntilNanos < 0;
     }
 
     private void handOver(CompletableFuture<Void> done, long deadline) {

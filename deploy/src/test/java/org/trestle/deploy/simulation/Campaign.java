@@ -32,10 +32,13 @@ public final class Campaign {
         boolean isTrace = arguments.length > 0 && arguments[0].equals("trace");
         if (arguments.length < 2 || arguments.length > 3) {
             System.err.println(
-                    "usage: deploy/simulate FIRST-SEED COUNT [DEFECT] | deploy/simulate trace SEED [DEFECT]");
+                    "usage: deploy/simulate FIRST-SEED COUNT [DEFECT,...] | deploy/simulate trace SEED [DEFECT]");
             System.exit(2);
         }
-        String defect = arguments.length == 3 ? Defect.valueOf(arguments[2]).name() : "";
+        String defect = arguments.length == 3 ? arguments[2] : "";
+        List<Defect> defects = defect.isEmpty()
+                ? List.of()
+                : Arrays.stream(defect.split(",", -1)).map(Defect::valueOf).toList();
         ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.WARN);
         Simulator simulator = Simulator.load();
         if (isTrace) {
@@ -46,20 +49,24 @@ public final class Campaign {
         }
         long first = Long.parseLong(arguments[0]);
         long count = Long.parseLong(arguments[1]);
+        if (!defects.isEmpty()) {
+            defects.forEach(each -> System.out.println(each + ": " + find(simulator, each, first, count)));
+            return;
+        }
         long failed = 0;
         long events = 0;
         Map<String, Integer> exceptions = new TreeMap<>();
         long seed = first - 1;
         for (long done = 1; done <= count; done++) {
             seed = nextSeed(seed);
-            Simulator.Outcome outcome = simulator.run(seed, defect, null);
+            Simulator.Outcome outcome = simulator.run(seed, "", null);
             events += outcome.events();
             outcome.exceptions().forEach(name -> exceptions.merge(name, 1, Integer::sum));
             if (!outcome.problems().isEmpty()) {
                 failed++;
                 System.out.println("seed " + outcome.seed() + " " + outcome.faults() + " FAILS: "
                         + outcome.problems().get(0));
-                saveTrace(simulator, outcome.seed(), defect);
+                saveTrace(simulator, outcome.seed());
             }
             if (done % PROGRESS_SEEDS == 0 || done == count) {
                 System.out.printf(
@@ -80,6 +87,19 @@ public final class Campaign {
         System.exit(failed == 0 ? 0 : 1);
     }
 
+    /** Describes the first seed that fails only with the defect. */
+    private static String find(Simulator simulator, Defect defect, long first, long count) {
+        long seed = first - 1;
+        for (long done = 1; done <= count; done++) {
+            seed = nextSeed(seed);
+            List<String> problems = simulator.run(seed, defect.name(), null).problems();
+            if (!problems.isEmpty() && simulator.run(seed, "", null).problems().isEmpty()) {
+                return "found by seed " + seed + " (" + Theme.of(seed) + "): " + problems.get(0);
+            }
+        }
+        return "not found by " + count + " seeds";
+    }
+
     private static long nextSeed(long previous) {
         return LongStream.rangeClosed(previous + 1, previous + Theme.PERIOD)
                 .filter(seed -> Theme.of(seed).name().matches(THEMES))
@@ -88,10 +108,10 @@ public final class Campaign {
                         "trestle.themes matches none of " + Arrays.toString(Theme.values())));
     }
 
-    private static void saveTrace(Simulator simulator, long seed, String defect) throws IOException {
+    private static void saveTrace(Simulator simulator, long seed) throws IOException {
         if (!TRACES.isEmpty()) {
             List<String> lines = new ArrayList<>();
-            simulator.run(seed, defect, lines::add);
+            simulator.run(seed, "", lines::add);
             Files.write(Files.createDirectories(Path.of(TRACES)).resolve(seed + ".txt"), lines);
         }
     }

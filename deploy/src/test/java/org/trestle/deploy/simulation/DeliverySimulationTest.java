@@ -70,8 +70,11 @@ class DeliverySimulationTest {
         }
     }
 
+    /** The excluded defects need 40 to 200 seeds, so only {@code deploy/simulate} looks for them. */
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(
+            mode = EnumSource.Mode.EXCLUDE,
+            names = {"NO_WAIT_FOR_FORWARDING", "NO_EARLY_RETURN_OF_FRAMES", "NO_REBIND_GUARD", "NO_LINK_FILTER"})
     void anInjectedDefectIsFound(Defect defect) {
         boolean isFound = LongStream.iterate(1, seed -> seed + 1)
                 .filter(seed -> Theme.of(seed) == themeOf(defect))
@@ -87,9 +90,13 @@ class DeliverySimulationTest {
         return switch (defect) {
             case ARCHIVED_MESSAGE_FORGOTTEN -> Theme.NEW_LOGIN;
             case EARLY_STANZA_SENT_BACK -> Theme.LAGGING_NODE;
-            case ARCHIVED_MESSAGE_OVERTAKES -> Theme.OVERLOAD;
+            case ARCHIVED_MESSAGE_OVERTAKES, NO_WAIT_BETWEEN_PATHS, NO_WAIT_FOR_LOG_QUEUE -> Theme.OVERLOAD;
             case NO_FENCING -> Theme.ISOLATED_NODE;
-            case STANDBY_IGNORES_SITES -> Theme.SITE_FAILURE;
+            case INTERRUPTED_MOVE_ENDS_SESSION, NO_WAIT_AFTER_MOVE, NO_ARCHIVE_SENDERS -> Theme.INTERRUPTED_MOVE;
+            case STANDBY_IGNORES_SITES,
+                    ACKNOWLEDGEMENT_WITHIN_SITE,
+                    DELIVERY_BEFORE_REPLICATION,
+                    ACKNOWLEDGEMENT_BEFORE_REPLICATION -> Theme.SITE_FAILURE;
             default -> Theme.CRASH_UNDER_LOAD;
         };
     }

@@ -45,6 +45,8 @@ final class Faults {
 
         static final List<Kind> OF_ONE_NODE = List.copyOf(EnumSet.range(CRASH, QUORUM_LOSS));
 
+        static final List<Kind> OF_SITE = List.copyOf(EnumSet.range(SITE_CRASH, SITE_LINK));
+
         static final List<Kind> OF_WITNESS =
                 List.of(CRASH, POWER_LOSS, PAUSE, ISOLATION, ONE_WAY_PARTITION, STALLED_DISK, UPGRADE);
 
@@ -54,11 +56,13 @@ final class Faults {
         }
     }
 
-    /** The time for which a fault has affected a node. A witness has no outages, because they excuse nothing. */
+    /** The time for which a fault has affected a node. */
     record Outage(String node, String site, Kind kind, long fromMicros, long toMicros) {
         /** Returns whether the two outages are a double failure if they overlap. The loss of one site is not. */
         boolean isIndependentOf(Outage other) {
-            return !node.equals(other.node) && !Placement.isSameSite(site, other.site) && !isPartOf(other);
+            boolean involvesLink = kind == Kind.SITE_LINK || other.kind == Kind.SITE_LINK;
+            return !isPartOf(other)
+                    && (involvesLink || (!node.equals(other.node) && !Placement.isSameSite(site, other.site)));
         }
 
         /** Returns whether one fault has caused both outages. */
@@ -84,8 +88,8 @@ final class Faults {
     /** The lease, with an allowance for the drift of the clocks and for the time that the node takes to fence itself. */
     private static final Duration FENCED_AFTER = Duration.ofMillis(2_100);
 
-    /** After this time, one site must serve although its link to the other one is still broken. */
-    private static final int SITE_CHOSEN_AFTER_MILLIS = 4_500;
+    /** After this time, which allows for a few elections, one site must serve although its link is still broken. */
+    private static final int SITE_CHOSEN_AFTER_MILLIS = 5_500;
 
     private final World world;
     private final History history;
@@ -95,6 +99,7 @@ final class Faults {
     private final Set<SimNode> affected = new HashSet<>();
     private final Set<SimNode> stopping = new HashSet<>();
     private final List<Outage> outages = new ArrayList<>();
+    private final List<Outage> witnessOutages = new ArrayList<>();
 
     /** The members that were declared lost in this episode. */
     private final Set<SimNode> lost = new HashSet<>();
@@ -118,8 +123,15 @@ final class Faults {
         });
     }
 
+    /** Returns the outages. That of a witness excuses nothing, unless the sites have lost their link too. */
     List<Outage> outages() {
-        return outages;
+        List<Outage> all = new ArrayList<>(outages);
+        witnessOutages.stream()
+                .filter(witness -> outages.stream()
+                        .anyMatch(link ->
+                                link.kind == Kind.SITE_LINK && link.overlaps(witness.fromMicros, witness.toMicros)))
+                .forEach(all::add);
+        return all;
     }
 
     boolean areOver() {
@@ -142,6 +154,8 @@ final class Faults {
             boolean isSiteFirst = world.chance(25);
             scheduleAny(world.chance(40) ? first : world.any(cluster.members()), isSiteFirst ? overlapMillis() : 0);
             scheduleForSite(first, world.any(theme.firstFaults()), isSiteFirst ? 0 : overlapMillis());
+        } else if (theme == Theme.INTERRUPTED_MOVE) {
+            interruptNextMove(theme);
         } else if (theme == Theme.SITE_FAILURE) {
             scheduleForSite(first, world.any(theme.firstFaults()), 0);
         } else if (theme == Theme.ANYTHING) {
@@ -162,7 +176,10 @@ final class Faults {
         } else if (world.chance(30)) {
             overload(world.any(cluster.nodes()), 5_000, () -> {});
         }
-        int minBreaks = theme == Theme.NEW_LOGIN || theme == Theme.LAGGING_NODE ? 2 : 0;
+        int minBreaks = Set.of(Theme.NEW_LOGIN, Theme.LAGGING_NODE, Theme.INTERRUPTED_MOVE)
+                        .contains(theme)
+                ? 2
+                : 0;
         for (int breaks = minBreaks + world.random().nextInt(3); breaks > 0; breaks--) {
             pending++;
             world.after(0, 2_500, () -> {
@@ -173,6 +190,25 @@ final class Faults {
                 });
             });
         }
+    }
+
+    private void interruptNextMove(Theme theme) {
+        pending++;
+        later(3_000, () -> cluster.onMove(node -> {}), () -> pending--);
+        cluster.onMove(node -> {
+            cluster.onMove(next -> {});
+            faultsInEpisode++;
+            pending++;
+            workload.burst(150);
+            world.after(0, world.chance(30) ? 20 : 400, () -> {
+                if (cluster.layout().hasSites()) {
+                    beginForSite(world.any(Kind.OF_SITE), cluster.siteOf(node), world.nanos() / 1_000);
+                } else {
+                    affected.add(node);
+                    begin(world.any(theme.firstFaults()), node);
+                }
+            });
+        });
     }
 
     private int overlapMillis() {
@@ -190,7 +226,18 @@ final class Faults {
     }
 
     private void scheduleForSite(SimNode node, Kind kind, int withinMillis) {
-        schedule(withinMillis, () -> beginForSite(kind, cluster.siteOf(node)));
+        List<SimNode> site = cluster.siteOf(node);
+        schedule(withinMillis, () -> {
+            // A site does not always fail at one instant: one of its nodes may lose the other sites first.
+            int leadMillis =
+                    site.size() > 1 && world.chance(40) ? world.random().nextInt(50, 400) : 0;
+            if (leadMillis > 0) {
+                partition(List.of(node), without(cluster.members(), site), true, leadMillis + 1, () -> {});
+                workload.burst(leadMillis / 2);
+            }
+            long beginMicros = world.nanos() / 1_000;
+            world.after(leadMillis, leadMillis, () -> beginForSite(kind, site, beginMicros));
+        });
     }
 
     private void schedule(int withinMillis, Runnable fault) {
@@ -212,7 +259,8 @@ final class Faults {
         Runnable end = () -> {
             if (node.placement().witness()) {
                 checkNothingElseIsLost(node);
-            } else if (kind.isOutage()) {
+            }
+            if (kind.isOutage()) {
                 recordOutage(kind, node, beginMicros);
             }
             history.record("operator", node, EventType.ENDS, kind.name());
@@ -234,7 +282,15 @@ final class Faults {
                 boolean isMute = world.chance(50);
                 partition(isMute ? List.of(node) : others, isMute ? others : List.of(node), false, millis, end);
             }
-            case BROKEN_LINK -> partition(List.of(node), List.of(world.any(others)), true, millis, end);
+            case BROKEN_LINK -> {
+                SimNode other = world.any(others);
+                partition(List.of(node), List.of(other), true, millis, () -> {
+                    if (cluster.layout().hasSites()) {
+                        recordOutage(kind, other, beginMicros); // The site of the first node may fail too.
+                    }
+                    end.run();
+                });
+            }
             case QUORUM_LOSS -> partition(cluster.members(), cluster.members(), false, millis, end);
             case SLOW_DISK -> {
                 node.transport().delayDisk(world.between(10, 200));
@@ -274,13 +330,12 @@ final class Faults {
     }
 
     /** A node that has another fault, or is about to get one, is cut off instead of crashing with its site. */
-    private void beginForSite(Kind kind, List<SimNode> site) {
+    private void beginForSite(Kind kind, List<SimNode> site, long beginMicros) {
         injected.add(kind.name());
         boolean isCrash = kind == Kind.SITE_CRASH || kind == Kind.SITE_POWER_LOSS;
         List<SimNode> healthy = without(site, affected);
         List<SimNode> crashing = isCrash ? healthy : List.of();
         List<SimNode> others = without(kind == Kind.SITE_LINK ? cluster.nodes() : cluster.members(), site);
-        long beginMicros = world.nanos() / 1_000;
         site.forEach(node -> recordBegin(kind, node, kind == Kind.SITE_ISOLATION && healthy.contains(node)));
         for (SimNode node : crashing) {
             if (kind == Kind.SITE_CRASH) {
@@ -344,7 +399,8 @@ final class Faults {
     }
 
     private void recordOutage(Kind kind, SimNode node, long beginMicros) {
-        outages.add(new Outage(node.toString(), node.placement().site(), kind, beginMicros, world.nanos() / 1_000));
+        (node.placement().witness() ? witnessOutages : outages)
+                .add(new Outage(node.toString(), node.placement().site(), kind, beginMicros, world.nanos() / 1_000));
     }
 
     private void later(int millis, Runnable repair, Runnable end) {

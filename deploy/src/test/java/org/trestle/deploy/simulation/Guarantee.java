@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.deploy.history.HistoryEvent;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryVerdict;
@@ -83,13 +84,22 @@ final class Guarantee {
         // A node does not expect a session whose move has timed out, and may pass its stanzas back until they bounce.
         boolean isLateMove = haveCommitsTimedOut && returned.argument(2).contains("cannot-be-reached");
         // A node that stops returns the stanzas of a link that no other node could claim in time.
-        boolean isLateClaim = haveCommitsTimedOut && returned.argument(2).contains("this-server-is-stopping");
+        boolean isLateClaim = (haveCommitsTimedOut || hasStoppedWhileCutOff())
+                && returned.argument(2).contains("this-server-is-stopping");
         return isCommitFailure
                 || isLateClaim
                 || isLateMove
                 || Stream.of(send.actor(), send.argument(0))
                         .anyMatch(peer -> peer.equals(Workload.BRIDGE) || hasLostSession(peer))
                 || (send.argument(0).equals(Workload.ROOM) && hasLostSession(send.actor()));
+    }
+
+    private boolean hasStoppedWhileCutOff() {
+        return outages.stream()
+                .filter(stop -> stop.kind() == Faults.Kind.UPGRADE)
+                .anyMatch(stop -> outages.stream()
+                        .anyMatch(cut -> Faults.Kind.OF_SITE.contains(cut.kind())
+                                && cut.overlaps(stop.fromMicros(), stop.toMicros())));
     }
 
     private @Nullable String exception(Finding finding) {
@@ -323,15 +333,14 @@ final class Guarantee {
         return all(client, EventType.LOSES).anyMatch(event -> event.argument(0).equals(Workload.WHILE_BINDING));
     }
 
-    /** Returns whether the client's session has ended because a node failed while it took the session over. */
+    /** Returns whether a node below feature level 6 has failed while the client's session was moving to it. */
     private boolean hasInterruptedMove(String client) {
-        return hasLostSession(client)
-                && moves.stream()
-                        .filter(move -> client.startsWith(move.user()))
-                        .anyMatch(move -> outages.stream()
-                                .anyMatch(outage -> outage.isFailure()
-                                        && move.to().equals(outage.node())
-                                        && outage.overlaps(move.micros(), move.micros() + HANDOVER_MICROS)));
+        return moves.stream()
+                .filter(move -> client.startsWith(move.user()) && move.level() < Cluster.LEVEL_VERIFIED_DATA)
+                .anyMatch(move -> outages.stream()
+                        .anyMatch(outage -> outage.isFailure()
+                                && move.to().equals(outage.node())
+                                && outage.overlaps(move.micros(), move.micros() + HANDOVER_MICROS)));
     }
 
     /** Returns whether a node of the client has failed while, or shortly before or after, another one was out of service. */

@@ -67,7 +67,7 @@ final class Scenario {
                 world,
                 "trestle.test",
                 "node",
-                theme.needsSites() || (theme == Theme.ANYTHING && world.chance(15))
+                world.chance(theme.sitesPercent())
                         ? Layout.twoSites(world)
                         : Layout.unlabeled(world.chance(20) ? 5 : 3));
     }
@@ -99,13 +99,12 @@ final class Scenario {
                 episodes--) {
             faults.beginEpisode(theme);
             await("the faults end", faults::areOver, List::of);
-            await(
-                    "the cluster recovers",
-                    () -> Stream.concat(allNodes.stream(), cluster.members().stream())
-                                    .allMatch(SimNode::isReady)
-                            && workload.isOnline(),
-                    workload::unsettled);
+            await("the cluster recovers", () -> isServing() && workload.isOnline(), workload::unsettled);
             world.timers().advance(Duration.ofMillis(1_500));
+            await(
+                    "all nodes have a standby",
+                    () -> isServing() && withoutStandby().isEmpty(),
+                    this::withoutStandby);
             history.record("operator", HistoryEvent.NO_NODE, EventType.WHOLE);
         }
         workload.stopSending();
@@ -119,6 +118,17 @@ final class Scenario {
         workload.finish();
         new Guarantee(history.events(), cluster, faults.outages()).check(world::fail, exceptions::add);
         await("all queues and budgets are empty", () -> leftovers().isEmpty(), this::leftovers);
+    }
+
+    private boolean isServing() {
+        return Stream.concat(allNodes.stream(), cluster.members().stream()).allMatch(SimNode::isReady);
+    }
+
+    private List<String> withoutStandby() {
+        return cluster.nodes().stream()
+                .filter(node -> !node.hasStandbyFor(Duration.ofMillis(500)))
+                .map(SimNode::toString)
+                .toList();
     }
 
     private void recordSites() {

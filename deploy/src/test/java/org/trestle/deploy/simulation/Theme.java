@@ -15,18 +15,24 @@ enum Theme {
     CRASH_UNDER_LOAD(Kind.CRASH, Kind.POWER_LOSS),
     /** A node is cut off from the others, but not from its clients. */
     ISOLATED_NODE(Kind.ISOLATION),
+    /** A node or its site fails while a session is moving to it. */
+    INTERRUPTED_MOVE(Kind.CRASH, Kind.POWER_LOSS, Kind.ISOLATION, Kind.PAUSE),
     /** A whole site fails, or loses its link to the other site. */
-    SITE_FAILURE(Kind.SITE_CRASH, Kind.SITE_POWER_LOSS, Kind.SITE_ISOLATION, Kind.SITE_LINK),
+    SITE_FAILURE(Kind.OF_SITE),
     /** A whole site fails shortly before or after any fault of a single member. */
-    SITE_FAILURE_DURING_FAILOVER(Kind.SITE_CRASH, Kind.SITE_POWER_LOSS, Kind.SITE_ISOLATION, Kind.SITE_LINK),
-    ANYTHING(Kind.OF_ONE_NODE.toArray(Kind[]::new));
+    SITE_FAILURE_DURING_FAILOVER(Kind.OF_SITE),
+    ANYTHING(Kind.OF_ONE_NODE);
 
     static final int PERIOD = 16;
 
     private final List<Kind> firstFaults;
 
     Theme(Kind... firstFaults) {
-        this.firstFaults = List.of(firstFaults);
+        this(List.of(firstFaults));
+    }
+
+    Theme(List<Kind> firstFaults) {
+        this.firstFaults = firstFaults;
     }
 
     /** Each special theme gets one seed in {@value #PERIOD}. */
@@ -34,8 +40,14 @@ enum Theme {
         return values()[Math.min(Math.floorMod(seed, PERIOD), ANYTHING.ordinal())];
     }
 
-    boolean needsSites() {
-        return this == SITE_FAILURE || this == SITE_FAILURE_DURING_FAILOVER;
+    /** Returns the percentage of the seeds whose cluster has two sites and a witness. */
+    int sitesPercent() {
+        return switch (this) {
+            case SITE_FAILURE, SITE_FAILURE_DURING_FAILOVER -> 100;
+            case INTERRUPTED_MOVE -> 40;
+            case ANYTHING -> 15;
+            default -> 0;
+        };
     }
 
     /** Returns the kinds of fault with which an episode begins. */

@@ -5,12 +5,10 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.deploy.simulation.runtime.World;
 
-/** Records the moves of sessions. It also traces their failovers and the choice of the standby, as one node applies them. */
+/** Records the moves of sessions. It also traces their failovers, as one node applies them. */
 record DirectoryObserver(World world, SimCluster cluster, Cluster node) implements ClusterSessionDirectory.Listener {
     static void install(SimCluster cluster, Cluster node) {
-        World world = cluster.world;
-        node.directory().listen(new DirectoryObserver(world, cluster, node));
-        node.standbys().onStandbyChange(standby -> world.trace(() -> world.loop() + " chooses " + standby));
+        node.directory().listen(new DirectoryObserver(cluster.world, cluster, node));
     }
 
     private void trace(String event, Binding session) {
@@ -26,7 +24,7 @@ record DirectoryObserver(World world, SimCluster cluster, Cluster node) implemen
 
     @Override
     public void moved(Binding before, Binding after) {
-        cluster.moved(node.directory().appliedIndex(), before, after);
+        cluster.moved(node.directory().appliedIndex(), node.level(), before, after);
         trace("moves to", after);
     }
 

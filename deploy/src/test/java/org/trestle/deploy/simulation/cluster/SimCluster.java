@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.trestle.auth.callbridge.Secret;
 import org.trestle.auth.keys.ClusterKey;
@@ -40,8 +41,11 @@ import org.trestle.server.SimulatedServer;
 
 /** The nodes that serve one domain. As a dialer, it connects other servers to these nodes. */
 public final class SimCluster implements RemoteServerDialer {
-    /** @param wasWaiting whether the session has moved from a replica, and not from a node that served it */
-    public record Move(String user, String to, boolean wasWaiting, long micros) {}
+    /**
+     * @param wasWaiting whether the session has moved from a replica, and not from a node that served it
+     * @param level the feature level of the cluster
+     */
+    public record Move(String user, String to, boolean wasWaiting, int level, long micros) {}
 
     /** A session begins to wait on a standby for its client. */
     public record Suspension(String user, String standby, long micros) {}
@@ -58,6 +62,7 @@ public final class SimCluster implements RemoteServerDialer {
     private final Set<Long> losses = new HashSet<>();
     private final Map<Long, Move> moves = new TreeMap<>();
     private final Map<String, Suspension> suspensions = new TreeMap<>();
+    private Consumer<SimNode> moveListener = node -> {};
     private LinkObserver links;
     private SimCluster remote = this;
 
@@ -147,9 +152,17 @@ public final class SimCluster implements RemoteServerDialer {
         return members.stream().filter(node -> node.id().equals(id)).findFirst().orElseThrow();
     }
 
-    void moved(long index, Binding before, Binding after) {
-        moves.putIfAbsent(
-                index, new Move(userOf(after), node(after.node()).toString(), before.waiting(), world.nanos() / 1_000));
+    void moved(long index, int level, Binding before, Binding after) {
+        SimNode to = node(after.node());
+        Move move = new Move(userOf(after), to.toString(), before.waiting(), level, world.nanos() / 1_000);
+        if (moves.putIfAbsent(index, move) == null) {
+            moveListener.accept(to);
+        }
+    }
+
+    /** Reports the new node of each session that moves, when the first node applies the move. */
+    public void onMove(Consumer<SimNode> listener) {
+        moveListener = listener;
     }
 
     void suspended(long index, Binding after) {

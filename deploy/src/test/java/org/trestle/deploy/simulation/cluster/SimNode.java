@@ -67,6 +67,7 @@ public final class SimNode {
     private SimTransport transport;
     private MeterRegistry registry;
     private SimulatedMember member;
+    private StandbyObserver standby;
     private Accounts accounts;
     private CallBridges callBridges;
     private @Nullable SimulatedServer server;
@@ -123,9 +124,11 @@ public final class SimNode {
                 }
             });
             DirectoryObserver.install(cluster, member);
+            traceLeadership();
             if (placement.witness()) {
                 return;
             }
+            standby = new StandbyObserver(world, member);
             Store store = cluster.archives.open(new ReplicatedStore(records, member, timers, registry));
             accounts = new ReplicatedAccountStore(
                     member.tables(), new KeyDerivation(new SecureRandom(), 1, 100), timers::now);
@@ -143,6 +146,16 @@ public final class SimNode {
                             host.group(),
                             timers,
                             registry));
+        });
+    }
+
+    private void traceLeadership() {
+        boolean[] leads = {false};
+        member.log().onChange(status -> {
+            if (status.leading() != leads[0]) {
+                leads[0] = status.leading();
+                world.trace(() -> this + (status.leading() ? " becomes" : " is no longer") + " the leader");
+            }
         });
     }
 
@@ -234,6 +247,11 @@ public final class SimNode {
                 && (placement.witness()
                         ? member.serving()
                         : server != null && server.server().isReady());
+    }
+
+    /** Returns whether the node's sessions have had their replicas on the same standby for at least this long. */
+    public boolean hasStandbyFor(Duration time) {
+        return standby.isRecordedFor(time.toMillis());
     }
 
     /** Returns whether a link of this node waits for an acknowledgement. Advances the time until the node has answered. */

@@ -20,6 +20,26 @@ public enum Defect {
     NO_DUPLICATE_FILTER("NoDuplicatesRule"),
     /** Invariant 5: the frames in flight to a lost node are returned late, and stay behind newer stanzas. */
     LATE_RETURN_OF_FRAMES("OrderingRule"),
+    /** A sender's stanzas do not wait when they change between the bus and the log. */
+    NO_WAIT_BETWEEN_PATHS("OrderingRule"),
+    /** A direct stanza does not wait for the stanzas from the log that are queued for its recipient. */
+    NO_WAIT_FOR_LOG_QUEUE("OrderingRule"),
+    /** A session that has moved does not wait until its committed stanzas are applied everywhere. */
+    NO_WAIT_AFTER_MOVE("OrderingRule"),
+    /** A stanza is acknowledged while it is buffered for its recipient's failover. */
+    NO_WAIT_FOR_FORWARDING("OrderingRule|NoLossRule"),
+    /** Like {@link #LATE_RETURN_OF_FRAMES}, but only a stanza for a failing session does not fetch the older frames. */
+    NO_EARLY_RETURN_OF_FRAMES("OrderingRule"),
+    /** A new session accepts overtaken stanzas that were sent to the session that it has replaced. */
+    NO_REBIND_GUARD("OrderingRule"),
+    /** The state machine does not reject a resent archived message. */
+    NO_ARCHIVE_SENDERS("NoDuplicatesRule|ArchiveExactlyOnceRule"),
+    /** The queue of a link to another server accepts resent stanzas. */
+    NO_LINK_FILTER("NoDuplicatesRule"),
+    /** A standby does not fetch the state of a session whose new node has failed before it had replicated it. */
+    INTERRUPTED_MOVE_ENDS_SESSION("SessionSurvivalRule"),
+    /** A stanza is acknowledged while only the nodes of one site have it. */
+    ACKNOWLEDGEMENT_WITHIN_SITE("NoLossRule|OrderingRule"),
     /** A node chooses its standby without regard to sites. */
     STANDBY_IGNORES_SITES("SessionSurvivalRule");
 

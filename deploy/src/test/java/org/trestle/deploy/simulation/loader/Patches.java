@@ -62,6 +62,16 @@ public final class Patches {
             defect(Defect.LATE_RETURN_OF_FRAMES, "PeerTransportNodeBus", "returnFramesNow", NOTHING),
             defect(Defect.LATE_RETURN_OF_FRAMES, "PeerTransportNodeBus", "checkEpochs", NOTHING),
             defect(Defect.LATE_RETURN_OF_FRAMES, "StanzaAwaitingReplica", "inOrder", stanzas -> stanzas),
+            defect(Defect.NO_WAIT_BETWEEN_PATHS, "SenderStanzaSequencer", "mayStart", path -> true),
+            defect(Defect.NO_WAIT_AFTER_MOVE, "SenderStanzaSequencer", "continueFromOtherNode", NOTHING),
+            defect(Defect.NO_WAIT_FOR_LOG_QUEUE, "RecipientDeliverySequencer", "isBehindLog", none -> false),
+            defect(Defect.NO_EARLY_RETURN_OF_FRAMES, "PeerTransportNodeBus", "returnFramesNow", NOTHING),
+            defect(Defect.NO_WAIT_FOR_FORWARDING, "FailoverBuffer", "awaitForwarded", NOTHING),
+            defect(Defect.NO_REBIND_GUARD, "ClientSession", "guardOrderAfterRebind", NOTHING),
+            defect(Defect.NO_ARCHIVE_SENDERS, "ArchiveDeduplicationTable", "requireNew", NOTHING),
+            defect(Defect.NO_LINK_FILTER, "OutboundQueue", "record", stanza -> true),
+            defect(Defect.INTERRUPTED_MOVE_ENDS_SESSION, "ExpectedReplicas", "moveTo", NOTHING),
+            defect(Defect.ACKNOWLEDGEMENT_WITHIN_SITE, "SessionReplicator", "hasStandbyInOtherSite", site -> false),
             defect(Defect.STANDBY_IGNORES_SITES, "StandbySelector", "shareSite", other -> false));
 
     private static boolean defectsEnabled;
