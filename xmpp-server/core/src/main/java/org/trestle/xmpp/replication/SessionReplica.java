@@ -343,20 +343,25 @@ final class SessionReplica {
     }
 
     /** Adds the stanzas to the earlier state, in the order in which the failed node would have sent them. */
-    private synchronized SessionReplica appendTo(SessionReplica base, Instant now) {
-        List<UnacknowledgedQueue.SentStanza> queued = base.unacknowledged();
-        base.unacknowledged.clear();
-        for (UnacknowledgedQueue.SentStanza each : queued) {
-            base.add(each.isFromLog() ? new UnacknowledgedQueue.SentStanza(each.stanza(), each.copy(), now, 0) : each);
-        }
-        for (StanzaAwaitingReplica each : StanzaAwaitingReplica.inOrder(buffered)) {
-            if (each.sequenceNumber() == 0 || base.duplicateFilter.isNew(each.sender(), each.sequenceNumber())) {
-                base.add(each.sent());
+    private SessionReplica appendTo(SessionReplica base, Instant now) {
+        synchronized (this) {
+            List<UnacknowledgedQueue.SentStanza> queued = base.unacknowledged();
+            base.unacknowledged.clear();
+            for (UnacknowledgedQueue.SentStanza each : queued) {
+                base.add(
+                        each.isFromLog()
+                                ? new UnacknowledgedQueue.SentStanza(each.stanza(), each.copy(), now, 0)
+                                : each);
             }
+            for (StanzaAwaitingReplica each : StanzaAwaitingReplica.inOrder(buffered)) {
+                if (each.sequenceNumber() == 0 || base.duplicateFilter.isNew(each.sender(), each.sequenceNumber())) {
+                    base.add(each.sent());
+                }
+            }
+            base.advanceLogPosition(logIndex, indexInEntry);
+            base.prependFromLog(this);
+            return base;
         }
-        base.advanceLogPosition(logIndex, indexInEntry);
-        base.prependFromLog(this);
-        return base;
     }
 
     // The following methods encode and decode a full snapshot of the replica.

@@ -234,8 +234,7 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         barrierInProgress = false;
         if (host.isSuperseded()) {
             // This node no longer serves the session, so Raft commits may have failed unnoticed. Acknowledge nothing,
-            // so
-            // that the client resends these stanzas.
+            // so that the client resends these stanzas.
             return;
         }
         // The round has not confirmed the stanzas that have arrived since it began.

@@ -32,7 +32,7 @@ final class BridgeHeartbeatMonitor {
     private final Timers timers;
     private final AvailableCallBridgeStore hosts;
 
-    /** The pending expiry of each bridge that this node watches, by the bridge's domain. Guarded by this object. */
+    /** The pending expiry of each bridge that this node watches, by the bridge's domain. Guarded by itself. */
     private final Map<String, Expiry> expiries = new HashMap<>();
 
     private record Expiry(AvailableCallBridge host, Timers.Timer timer) {}
@@ -44,16 +44,19 @@ final class BridgeHeartbeatMonitor {
     }
 
     /** Records a heartbeat that this node has received. */
-    synchronized void received(AvailableCallBridge host) {
-        expireAfter(HEARTBEAT_TIMEOUT, host);
-        // A bridge can fail together with the node that received its heartbeats, as in the loss of a site. Its second
-        // connection would keep it available until that times out.
-        for (AvailableCallBridge other : hosts.available()) {
-            Expiry pending = expiries.get(other.domain());
-            if (!other.domain().equals(host.domain())
-                    && isUnwatched(other)
-                    && (pending == null || !pending.host().equals(other))) {
-                expireAfter(remainingFailoverTime(other), other);
+    void received(AvailableCallBridge host) {
+        synchronized (expiries) {
+            expireAfter(HEARTBEAT_TIMEOUT, host);
+            // A bridge can fail together with the node that received its heartbeats, as in the loss of a site. Its
+            // second
+            // connection would keep it available until that times out.
+            for (AvailableCallBridge other : hosts.available()) {
+                Expiry pending = expiries.get(other.domain());
+                if (!other.domain().equals(host.domain())
+                        && isUnwatched(other)
+                        && (pending == null || !pending.host().equals(other))) {
+                    expireAfter(remainingFailoverTime(other), other);
+                }
             }
         }
     }
@@ -74,10 +77,12 @@ final class BridgeHeartbeatMonitor {
         return Collections.max(List.of(FAILOVER_TIME.minus(silence), RETRY_DELAY));
     }
 
-    private synchronized void expireAfter(Duration delay, AvailableCallBridge host) {
-        Expiry previous = expiries.put(host.domain(), new Expiry(host, timers.after(delay, () -> expire(host))));
-        if (previous != null) {
-            previous.timer().cancel();
+    private void expireAfter(Duration delay, AvailableCallBridge host) {
+        synchronized (expiries) {
+            Expiry previous = expiries.put(host.domain(), new Expiry(host, timers.after(delay, () -> expire(host))));
+            if (previous != null) {
+                previous.timer().cancel();
+            }
         }
     }
 
@@ -88,23 +93,29 @@ final class BridgeHeartbeatMonitor {
         recorded.whenComplete((done, failure) -> finish(host, expired, failure));
     }
 
-    private synchronized @Nullable Expiry pending(AvailableCallBridge host) {
-        return expiries.get(host.domain());
-    }
-
-    /** Retries a failed commit, unless a heartbeat has arrived meanwhile. */
-    private synchronized void finish(AvailableCallBridge host, @Nullable Expiry expired, @Nullable Throwable failure) {
-        if (expired != null && expiries.remove(host.domain(), expired) && failure != null && cluster.serving()) {
-            log.warn(
-                    "cannot record that the call bridge {} sends no heartbeats; will retry: {}",
-                    host.domain(),
-                    FailureCauses.describe(FailureCauses.cause(failure)));
-            expireAfter(RETRY_DELAY, host);
+    private @Nullable Expiry pending(AvailableCallBridge host) {
+        synchronized (expiries) {
+            return expiries.get(host.domain());
         }
     }
 
-    synchronized void close() {
-        expiries.values().forEach(expiry -> expiry.timer().cancel());
-        expiries.clear();
+    /** Retries a failed commit, unless a heartbeat has arrived meanwhile. */
+    private void finish(AvailableCallBridge host, @Nullable Expiry expired, @Nullable Throwable failure) {
+        synchronized (expiries) {
+            if (expired != null && expiries.remove(host.domain(), expired) && failure != null && cluster.serving()) {
+                log.warn(
+                        "cannot record that the call bridge {} sends no heartbeats; will retry: {}",
+                        host.domain(),
+                        FailureCauses.describe(FailureCauses.cause(failure)));
+                expireAfter(RETRY_DELAY, host);
+            }
+        }
+    }
+
+    void close() {
+        synchronized (expiries) {
+            expiries.values().forEach(expiry -> expiry.timer().cancel());
+            expiries.clear();
+        }
     }
 }

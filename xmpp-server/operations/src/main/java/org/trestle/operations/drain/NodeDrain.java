@@ -158,14 +158,16 @@ public final class NodeDrain {
     }
 
     /** Starts or ends this node's drain together with that of its site. */
-    synchronized void followSite() throws ConsoleException {
-        if (!differsFromSite()) {
-            return;
-        }
-        if (isSiteDraining()) {
-            begin(false);
-        } else if (!requested) {
-            finish();
+    void followSite() throws ConsoleException {
+        synchronized (this) {
+            if (!differsFromSite()) {
+                return;
+            }
+            if (isSiteDraining()) {
+                begin(false);
+            } else if (!requested) {
+                finish();
+            }
         }
     }
 
@@ -266,15 +268,17 @@ public final class NodeDrain {
         });
     }
 
-    synchronized void end() throws ConsoleException {
-        if (isSiteDraining()) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "the whole site " + site() + " is being drained; \"trestle site undrain " + site()
-                            + "\" ends that; nothing was changed");
+    void end() throws ConsoleException {
+        synchronized (this) {
+            if (isSiteDraining()) {
+                throw new ConsoleException(
+                        ErrorCategory.CONFLICT,
+                        "the whole site " + site() + " is being drained; \"trestle site undrain " + site()
+                                + "\" ends that; nothing was changed");
+            }
+            requested = false;
+            finish();
         }
-        requested = false;
-        finish();
     }
 
     private void finish() throws ConsoleException {
