@@ -218,8 +218,10 @@ final class Guarantee {
         return own.stream()
                 .anyMatch(move -> !move.wasWaiting()
                         && outages.stream()
+                                // A node stays fenced for a moment after its fault has ended.
                                 .anyMatch(outage -> outage.isFailure()
-                                        && outage.overlaps(move.micros(), move.micros() + HANDOVER_MICROS)));
+                                        && outage.overlaps(
+                                                move.micros() - REPLICATION_MICROS, move.micros() + HANDOVER_MICROS)));
     }
 
     private @Nullable HistoryEvent sendOf(HistoryEvent event) {

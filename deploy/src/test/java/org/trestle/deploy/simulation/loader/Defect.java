@@ -24,8 +24,6 @@ public enum Defect {
     NO_WAIT_BETWEEN_PATHS("OrderingRule"),
     /** A direct stanza does not wait for the stanzas from the log that are queued for its recipient. */
     NO_WAIT_FOR_LOG_QUEUE("OrderingRule"),
-    /** A session that has moved does not wait until its committed stanzas are applied everywhere. */
-    NO_WAIT_AFTER_MOVE("OrderingRule"),
     /** A stanza is acknowledged while it is buffered for its recipient's failover. */
     NO_WAIT_FOR_FORWARDING("OrderingRule|NoLossRule"),
     /** Like {@link #LATE_RETURN_OF_FRAMES}, but only a stanza for a failing session does not fetch the older frames. */

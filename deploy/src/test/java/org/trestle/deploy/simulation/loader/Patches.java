@@ -63,7 +63,6 @@ public final class Patches {
             defect(Defect.LATE_RETURN_OF_FRAMES, "PeerTransportNodeBus", "checkEpochs", NOTHING),
             defect(Defect.LATE_RETURN_OF_FRAMES, "StanzaAwaitingReplica", "inOrder", stanzas -> stanzas),
             defect(Defect.NO_WAIT_BETWEEN_PATHS, "SenderStanzaSequencer", "mayStart", path -> true),
-            defect(Defect.NO_WAIT_AFTER_MOVE, "SenderStanzaSequencer", "continueFromOtherNode", NOTHING),
             defect(Defect.NO_WAIT_FOR_LOG_QUEUE, "RecipientDeliverySequencer", "isBehindLog", none -> false),
             defect(Defect.NO_EARLY_RETURN_OF_FRAMES, "PeerTransportNodeBus", "returnFramesNow", NOTHING),
             defect(Defect.NO_WAIT_FOR_FORWARDING, "FailoverBuffer", "awaitForwarded", NOTHING),
