@@ -20,7 +20,7 @@ export async function request(action) {
 export const kill = (victim) => request(`KILL ${victim.toUpperCase()}`);
 
 /**
- * Prints the time from `start` until both hear and see each other for good. Media that is still buffered, or that flows only until a
+ * Prints and returns the time from `start` until both hear and see each other for good. Media that is still buffered, or that flows only until a
  * page replaces its connections, does not count.
  */
 export async function recover(one, other, start, conditions, fault) {
@@ -34,4 +34,5 @@ export async function recover(one, other, start, conditions, fault) {
   await Promise.all([one, other].map((person) => person.reads("Good connection", ".head .link")));
   console.log(`measured: ${conditions}: sound and video were back ${recovered === start ? `within ${GAP_MILLIS}` : recovered - start} ms after ${fault}`);
   console.log(`OK recovered from ${fault}`);
+  return Math.max(recovered - start, GAP_MILLIS);
 }

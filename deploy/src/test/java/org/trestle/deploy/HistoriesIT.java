@@ -2,6 +2,7 @@ package org.trestle.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
+import static org.trestle.deploy.ClusterHistory.ROOM;
 import static org.trestle.deploy.Fault.pause;
 
 import java.io.IOException;
@@ -12,22 +13,18 @@ import java.time.Duration;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.trestle.deploy.bridge.ArchiveReader;
 import org.trestle.deploy.bridge.JidConflictSimulator;
 import org.trestle.deploy.bridge.JoinLeaveRoomClient;
 import org.trestle.deploy.bridge.OperatorWriteSimulator;
@@ -58,9 +55,6 @@ final class HistoriesIT {
 
     static final List<String> USERS = List.of("alice", "bob", "carol");
     private static final long PRESENCE_MILLIS = 300;
-    private static final String ROOM = "talk@conference." + TestCluster.DOMAIN;
-    private static final Pattern SELF = Pattern.compile("\"self\":\"(\\w+)\"");
-    private static final Pattern LOST = Pattern.compile("node=(\\w+) is lost: (?!it has stopped)");
 
     private final TestResources closing = new TestResources();
     private final long seed = Long.getLong("trestle.seed", 1);
@@ -94,27 +88,8 @@ final class HistoriesIT {
         StalledDisks disks = new StalledDisks(cluster, content);
         disks.mount(faults(), closing);
         cluster.form();
-        recordLogs(cluster);
+        ClusterHistory.recordLogs(cluster.nodes(), LEASE_MILLIS, history);
         scene = new Fault.Environment(cluster, network, random, time, history, disks, populate(cluster));
-    }
-
-    /** Records fencing and lost nodes, including those that a slow machine causes. */
-    private void recordLogs(TestCluster cluster) {
-        Map<String, String> names = new HashMap<>();
-        for (NodeProcess node : cluster.nodes()) {
-            String status = node.command("xmpp", "cluster", "status", "--json");
-            names.put(SELF.matcher(status).results().findFirst().orElseThrow().group(1), node.name());
-        }
-        for (NodeProcess node : cluster.nodes()) {
-            node.listen(line -> {
-                Matcher lost = LOST.matcher(line);
-                if (lost.find()) {
-                    history.write("log", names.get(lost.group(1)), EventType.FAILS);
-                } else if (line.contains(" fenced: ")) {
-                    history.write("log", node.name(), EventType.FENCES, Long.toString(LEASE_MILLIS));
-                }
-            });
-        }
     }
 
     private static List<String> wrapper(List<String> network, int node, FakeTime time) {
@@ -201,25 +176,8 @@ final class HistoriesIT {
         awaitClients();
         Await.untilTrue(Await.TIMEOUT, () -> "the last messages are delivered", userTraffic::isDelivered);
         writes.readAll();
-        readArchives();
+        ClusterHistory.readArchives(scene.cluster().nodes(), USERS, history);
         scene.cluster().nodes().forEach(content::read);
-    }
-
-    /** Reads the archives of the three users and of the room through every node. */
-    private void readArchives() throws InterruptedException {
-        for (NodeProcess node : scene.cluster().nodes()) {
-            InetSocketAddress address = new InetSocketAddress(node.address(), node.clientPort());
-            for (String name : USERS) {
-                String account = name + "@" + TestCluster.DOMAIN;
-                try (ArchiveReader reader =
-                        new ArchiveReader(account, "password of " + name, address, node.name(), history)) {
-                    reader.read(account);
-                    if (name.equals(USERS.get(0))) {
-                        reader.read(ROOM);
-                    }
-                }
-            }
-        }
     }
 
     private String report(HistoryVerdict verdict) {

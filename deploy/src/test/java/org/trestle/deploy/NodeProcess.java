@@ -61,6 +61,8 @@ public final class NodeProcess {
     private volatile Path distribution = DISTRIBUTION;
     private volatile String more = "";
     private volatile String java = JAVA;
+    private volatile String timeouts = "cluster { election = 2 s, lease = 10 s, submit = 30 s }";
+    private volatile boolean isWitness;
     private volatile Consumer<String> listener = line -> {};
 
     /** @param base the client port, which is followed by the component, cluster, TURN, TURN TLS and shared ports */
@@ -133,6 +135,21 @@ public final class NodeProcess {
         more = options + "\n";
     }
 
+    /** Uses the product's timeouts, from the next start. */
+    void useDefaultTimeouts() {
+        timeouts = "";
+    }
+
+    /** Runs this node as a witness. It gets the launcher's own JVM options, because they determine its memory. */
+    void makeWitness() {
+        isWitness = true;
+        java = "";
+    }
+
+    boolean isWitness() {
+        return isWitness;
+    }
+
     /** Adds JVM options, from the next start. */
     void java(String options) {
         java += " " + options;
@@ -155,7 +172,8 @@ public final class NodeProcess {
                   listen { address = %s, client = %d, component = %d, cluster = %d, shared = %d }
                   turn { port = %d, tls-port = %d, peers.loopback = true }
                   components.plain-networks = ["127.0.0.0/8", "10.0.0.0/8"]
-                  cluster { election = 2 s, lease = 10 s, submit = 30 s }
+                  %s
+                  %s
                 }
                 """.formatted(
                                         directory,
@@ -166,7 +184,9 @@ public final class NodeProcess {
                                         clusterPort(),
                                         sharedPort(),
                                         turnPort(),
-                                        turnPort() + 1)
+                                        turnPort() + 1,
+                                        timeouts,
+                                        isWitness ? "cluster.witness = true" : "")
                         + more);
         List<String> command = new ArrayList<>(wrapper);
         command.addAll(List.of(distribution.resolve("bin/trestle").toString(), "run", "--config", config.toString()));

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Three nodes that form a cluster through the console commands. */
+/** Nodes, usually three, that form a cluster through the console commands. */
 final class TestCluster implements AutoCloseable {
     static final String DOMAIN = "trestle.test";
 
@@ -40,10 +40,16 @@ final class TestCluster implements AutoCloseable {
 
     /** Creates nodes 1 to 3. {@code wrapper} supplies the command prefix for each node's process. */
     static TestCluster of(int base, IntFunction<String> address, IntFunction<List<String>> wrapper) throws IOException {
+        return of(3, base, address, wrapper);
+    }
+
+    /** Creates nodes 1 to {@code count}. */
+    static TestCluster of(int count, int base, IntFunction<String> address, IntFunction<List<String>> wrapper)
+            throws IOException {
         Path directory = Files.createTempDirectory(
                 "trestle-it-"); // The path must be short, because a socket path is limited to 107 characters.
         List<NodeProcess> nodes = new ArrayList<>();
-        for (int i = 1; i <= 3; i++) {
+        for (int i = 1; i <= count; i++) {
             nodes.add(
                     new NodeProcess(directory.resolve("n" + i), "node" + i, address.apply(i), base, wrapper.apply(i)));
         }
@@ -67,7 +73,7 @@ final class TestCluster implements AutoCloseable {
         node(1).command("xmpp", "domain", DOMAIN);
         node(1).command("xmpp", "cluster", "initialize");
         join(node(2), node(1), joinOptions);
-        join(node(3), node(1));
+        nodes.stream().skip(2).forEach(node -> join(node, node(1)));
         awaitHealthy();
     }
 
@@ -82,19 +88,23 @@ final class TestCluster implements AutoCloseable {
         newcomer.command(words.toArray(String[]::new));
     }
 
-    /** Waits until every node is ready and reports three of three nodes up, three peers and a leader. */
+    /** Waits until every node is ready and reports all nodes as up and as peers, and a leader. */
     void awaitHealthy() {
+        int count = nodes.size();
         for (NodeProcess node : nodes) {
-            Await.untilTrue(LIMIT, () -> node + " reports three nodes up: " + status(node) + node.tail(), () -> {
+            Await.untilTrue(LIMIT, () -> node + " reports all nodes up: " + status(node) + node.tail(), () -> {
                 String status = status(node);
                 return status.matches("(?s)State: (LEADER|FOLLOWER)\n.*")
-                        && status.contains("3 of 3 up")
+                        && status.contains(count + " of " + count + " up")
                         && status.contains("(Leader)")
-                        && peers(status).size() == 3;
+                        && peers(status).size() == count;
             });
             // A node opens its XMPP ports a moment after it has a quorum again. One that is draining keeps them closed.
             long deadline = System.nanoTime() + PORT_DELAY.toNanos();
-            Await.untilTrue(LIMIT, () -> node + " listens", () -> node.listens() || System.nanoTime() > deadline);
+            Await.untilTrue(
+                    LIMIT,
+                    () -> node + " listens",
+                    () -> node.isWitness() || node.listens() || System.nanoTime() > deadline);
         }
     }
 

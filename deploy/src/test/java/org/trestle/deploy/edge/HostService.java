@@ -15,7 +15,7 @@ import org.trestle.deploy.NodeProcess;
 import org.trestle.deploy.bench.ResourceUsage;
 
 /** A node, call bridge or edge on a simulated host. This class stands in for its systemd unit. */
-final class HostService {
+public final class HostService {
     private static final int TAIL_LINES = 25;
 
     private final List<String> host;
@@ -28,13 +28,13 @@ final class HostService {
      * @param host the command prefix that enters the host
      * @param arguments the arguments of the program {@code trestle}
      */
-    HostService(List<String> host, Path log, String... arguments) {
+    public HostService(List<String> host, Path log, String... arguments) {
         this.host = host;
         this.log = log;
         this.arguments = List.of(arguments);
     }
 
-    static List<String> command(List<String> host, List<String> arguments) {
+    public static List<String> command(List<String> host, List<String> arguments) {
         List<String> command = new ArrayList<>(host);
         command.addAll(List.of(
                 "env",
@@ -45,7 +45,7 @@ final class HostService {
     }
 
     /** Starts the process without waiting for it. */
-    void start() throws IOException {
+    public void start() throws IOException {
         start(List.of());
     }
 
@@ -59,7 +59,7 @@ final class HostService {
                 .start();
     }
 
-    void awaitReady() {
+    public void awaitReady() {
         Await.untilTrue(Await.TIMEOUT.multipliedBy(2), () -> "READY in " + tail(), () -> {
             if (!isRunning()) {
                 throw new AssertionError("the process has exited: " + tail());
@@ -68,7 +68,7 @@ final class HostService {
         });
     }
 
-    boolean isRunning() {
+    public boolean isRunning() {
         return process != null && process.isAlive();
     }
 
@@ -80,7 +80,7 @@ final class HostService {
     }
 
     /** Sends SIGKILL to the process and its children, and waits for the process to exit. */
-    void kill() {
+    public void kill() {
         if (process != null) {
             List<ProcessHandle> children = process.descendants().toList();
             process.destroyForcibly().onExit().join();
