@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -111,6 +112,29 @@ final class QuickstartTest {
         for (int i = 1; i <= 3; i++) {
             assertFalse(Files.exists(data.resolve("node" + i + "/pid")), output);
         }
+    }
+
+    @Test
+    void labelsTwoSitesAndAWitnessAndStopsThemAll() throws Exception {
+        Process quickstart = start("--base-port", "47142", "--sites", "--detach");
+        String output = new String(quickstart.getInputStream().readAllBytes(), UTF_8);
+        assertEquals(0, quickstart.waitFor(), output);
+        List<String> sites = List.of("east", "west", "east", "west", "third");
+        for (int i = 1; i <= sites.size(); i++) {
+            String config = Files.readString(data.resolve("node" + i + "/trestle.conf"));
+            assertTrue(config.contains("trestle.site = " + sites.get(i - 1) + "\n"), config);
+            assertEquals(i == 5, config.contains("trestle.cluster.witness = true"), config);
+        }
+        List<ProcessHandle> processes = new ArrayList<>();
+        for (String name : List.of("node4", "node5", "bridge2")) {
+            long pid = Long.parseLong(Files.readString(data.resolve(name + "/pid")).strip());
+            processes.add(ProcessHandle.of(pid).orElseThrow());
+        }
+
+        assertEquals(0, start("--stop").waitFor());
+
+        Await.untilTrue(
+                Await.TIMEOUT, () -> processes + " exit", () -> processes.stream().noneMatch(ProcessHandle::isAlive));
     }
 
     /** After a reboot, the ID in a PID file can belong to any process, including a node of another quickstart. */

@@ -43,8 +43,8 @@ import org.trestle.deploy.history.HistoryVerdict;
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 final class SiteHistoriesIT {
     private static final List<String> USERS = List.of("alice", "bob", "carol", "dave");
-    private static final long EVERY_MILLIS = 200;
-    private static final long DEFAULT_LEASE_MILLIS = 2_000;
+    private static final long EVERY_MILLIS = Long.getLong("trestle.every", SiteMeasurements.TIMED ? 100 : 400);
+    private static final long LEASE_MILLIS = SiteMeasurements.TIMED ? 2_000 : 10_000;
     private static final int SHOWN_VIOLATIONS = 3;
 
     private static final long RESUME_AFTER_KILL_MILLIS = 5_000;
@@ -52,7 +52,7 @@ final class SiteHistoriesIT {
     private static final long SOUND_MILLIS = 10_000;
     private static final long UNNOTICED_MILLIS = 1_000;
     private static final long WITNESS_MIB = 256;
-    /** How long the cluster is observed in a failure that must not disturb it again. It covers many elections and leases. */
+    /** How long the cluster is observed in a failure that must not disturb it again. */
     private static final Duration OBSERVATION = Duration.ofSeconds(10);
 
     private final TestResources closing = new TestResources();
@@ -78,10 +78,10 @@ final class SiteHistoriesIT {
         }
         history = closing.add(new HistoryFile(file));
         content = new StoredContent(history, Long.getLong("trestle.seed", 1));
-        sites.form();
+        sites.form(SiteMeasurements.TIMED);
         sites.servers().forEach(node -> history.write("director", node.name(), EventType.LOCATED, sites.siteOf(node)));
         history.write("director", sites.witness().name(), EventType.LOCATED, TwoSites.WITNESS_SITE, "witness");
-        ClusterHistory.recordLogs(sites.cluster.nodes(), DEFAULT_LEASE_MILLIS, history);
+        ClusterHistory.recordLogs(sites.cluster.nodes(), LEASE_MILLIS, history);
         populate();
     }
 

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The measurements of {@link SiteHistoriesIT} and their limits. A shared test host can pause for seconds, so the limits
- * of times apply as given only with {@code -Dtrestle.timed=true}, and are otherwise longer.
+ * The measurements of {@link SiteHistoriesIT} and their limits. A shared test host can pause for seconds, so the time
+ * limits and the default timeouts apply only with {@code -Dtrestle.timed=true}. Both are otherwise longer.
  */
 final class SiteMeasurements {
     static final boolean TIMED = Boolean.getBoolean("trestle.timed");

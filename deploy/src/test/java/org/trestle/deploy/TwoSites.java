@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import org.trestle.deploy.bench.sites.SiteNetwork;
 import org.trestle.deploy.bench.sites.SiteNetwork.Host;
 
-/** Two nodes in each of two sites and a witness in a third, with 20 ms between the sites and the default timeouts. */
+/** Two nodes in each of two sites and a witness in a third, with 20 ms between the sites. */
 final class TwoSites implements AutoCloseable {
     static final List<String> SITES = List.of("east", "west");
     static final String WITNESS_SITE = "third";
@@ -44,7 +44,8 @@ final class TwoSites implements AutoCloseable {
                 number -> hosts.get(number - 1).wrapper());
     }
 
-    void form() throws IOException {
+    /** @param defaultTimeouts whether the members use the product's timeouts, which need an idle host */
+    void form(boolean defaultTimeouts) throws IOException {
         network.setRoundTrip(ROUND_TRIP);
         for (Host other : List.of(hosts.get(2), host(witness()))) {
             double millis = network.ping(hosts.get(0), other);
@@ -52,7 +53,9 @@ final class TwoSites implements AutoCloseable {
             assertTrue(millis >= ROUND_TRIP.toMillis(), "the packets are not delayed");
         }
         for (NodeProcess node : cluster.nodes()) {
-            node.useDefaultTimeouts();
+            if (defaultTimeouts) {
+                node.useDefaultTimeouts();
+            }
             node.configure("trestle.site = " + siteOf(node));
         }
         witness().makeWitness();

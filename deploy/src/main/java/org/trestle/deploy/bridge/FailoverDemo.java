@@ -4,16 +4,19 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kills the leader or another node with SIGKILL and prints a timeline. Meanwhile, bridges exchange stanzas and users
+ * Kills the leader or another node, or all nodes of its site, with SIGKILL, and prints a timeline. Meanwhile, bridges exchange stanzas and users
  * send direct and room messages.
  */
 final class FailoverDemo {
@@ -24,6 +27,9 @@ final class FailoverDemo {
 
     private final Arguments arguments;
     private final List<Path> directories;
+    /** The site of each directory's node, or an empty list for a cluster without sites. */
+    private final List<String> sites;
+
     private final ConcurrentLinkedQueue<Event> events = new ConcurrentLinkedQueue<>();
     private final OperatorWriteSimulator writes;
     private volatile long killed;
@@ -31,6 +37,7 @@ final class FailoverDemo {
     FailoverDemo(Arguments arguments) {
         this.arguments = arguments;
         directories = arguments.directories();
+        sites = arguments.values().containsKey("sites") ? List.of(arguments.required("sites").split(",", -1)) : List.of();
         writes = new OperatorWriteSimulator(directories, Duration.ofMillis(50));
     }
 
@@ -77,15 +84,22 @@ final class FailoverDemo {
     private boolean kill(BridgeTrafficGenerator traffic, UserTrafficGenerator users, SelfReportedRaftLeader before)
             throws IOException, InterruptedException {
         boolean isLeader = !arguments.values().getOrDefault("victim", "leader").equals("other");
-        Path victim = isLeader
-                ? before.directory()
-                : directories.get((directories.indexOf(before.directory()) + 1) % directories.size());
-        long pid = Long.parseLong(Files.readString(victim.resolve("pid")).trim());
-        ProcessHandle process = ProcessHandle.of(pid)
-                .orElseThrow(() -> new IllegalArgumentException(
-                        "process " + pid + " of the node in " + victim + " is not running"));
+        int leaderIndex = directories.indexOf(before.directory());
+        int victim = IntStream.range(0, directories.size())
+                .map(offset -> (leaderIndex + offset) % directories.size())
+                .filter(node -> sharesSite(node, leaderIndex) == isLeader)
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("all nodes are in the leader's site"));
+        List<Path> victims = IntStream.range(0, directories.size())
+                .filter(node -> sharesSite(node, victim))
+                .mapToObj(directories::get)
+                .toList();
+        List<ProcessHandle> processes = new ArrayList<>();
+        for (Path directory : victims) {
+            processes.add(process(directory));
+        }
         killed = System.nanoTime();
-        process.destroyForcibly();
+        processes.forEach(ProcessHandle::destroyForcibly);
         traffic.exchanges().forEach(exchange -> exchange.mark(killed));
         SelfReportedRaftLeader[] after = new SelfReportedRaftLeader[1];
         long[] elected = new long[1];
@@ -101,11 +115,12 @@ final class FailoverDemo {
         writes.stop();
         pause(1500);
         await(() -> all(traffic, users).allMatch(exchange -> exchange.lost() == 0));
-        events.add(new Event(
-                0,
-                isLeader
-                        ? "kill -9 " + before.node() + ", the leader of term " + before.term()
-                        : "kill -9 " + victim.getFileName() + ", a follower; the leader is " + before.node()));
+        String names = victims.stream().map(each -> String.valueOf(each.getFileName())).collect(Collectors.joining(" and "));
+        String role = isLeader ? "the leader of term " + before.term() : "a follower; the leader is " + before.node();
+        if (!sites.isEmpty()) {
+            role = "the whole site " + sites.get(victim) + "; the leader of term " + before.term() + " is " + before.node();
+        }
+        events.add(new Event(0, "kill -9 " + names + ", " + role));
 
         boolean consistent = print(traffic, users, found ? after[0] : null, elected[0], recovered);
         String picture = arguments.values().get("picture");
@@ -124,6 +139,18 @@ final class FailoverDemo {
                     "FAILURE: an acknowledged command was lost, or the nodes' states could not be verified as identical");
         }
         return found && recovered && exactlyOnce && consistent;
+    }
+
+    /** Without sites, each node counts as a site of its own. */
+    private boolean sharesSite(int node, int other) {
+        return sites.isEmpty() ? node == other : sites.get(node).equals(sites.get(other));
+    }
+
+    private static ProcessHandle process(Path directory) throws IOException {
+        long pid = Long.parseLong(Files.readString(directory.resolve("pid")).trim());
+        return ProcessHandle.of(pid)
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "process " + pid + " of the node in " + directory + " is not running"));
     }
 
     /** Prints the report. Returns whether every acknowledged command survived and all nodes have the same state. */
