@@ -24,6 +24,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.deploy.bench.sites.SitesBench;
 
 /**
  * One node, running as a process of the distribution with its own data directory. Its timeouts are longer than the
@@ -140,10 +141,10 @@ public final class NodeProcess {
         timeouts = "";
     }
 
-    /** Runs this node as a witness. It gets the launcher's own JVM options, because they determine its memory. */
+    /** Runs this node as a witness. It gets the JVM options of a real one, because they determine its memory. */
     void makeWitness() {
         isWitness = true;
-        java = "";
+        java = SitesBench.WITNESS_JAVA_OPTIONS;
     }
 
     boolean isWitness() {

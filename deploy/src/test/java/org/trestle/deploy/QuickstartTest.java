@@ -127,14 +127,17 @@ final class QuickstartTest {
         }
         List<ProcessHandle> processes = new ArrayList<>();
         for (String name : List.of("node4", "node5", "bridge2")) {
-            long pid = Long.parseLong(Files.readString(data.resolve(name + "/pid")).strip());
+            long pid =
+                    Long.parseLong(Files.readString(data.resolve(name + "/pid")).strip());
             processes.add(ProcessHandle.of(pid).orElseThrow());
         }
 
         assertEquals(0, start("--stop").waitFor());
 
         Await.untilTrue(
-                Await.TIMEOUT, () -> processes + " exit", () -> processes.stream().noneMatch(ProcessHandle::isAlive));
+                Await.TIMEOUT,
+                () -> processes + " exit",
+                () -> processes.stream().noneMatch(ProcessHandle::isAlive));
     }
 
     /** After a reboot, the ID in a PID file can belong to any process, including a node of another quickstart. */

@@ -37,7 +37,9 @@ final class FailoverDemo {
     FailoverDemo(Arguments arguments) {
         this.arguments = arguments;
         directories = arguments.directories();
-        sites = arguments.values().containsKey("sites") ? List.of(arguments.required("sites").split(",", -1)) : List.of();
+        sites = arguments.values().containsKey("sites")
+                ? List.of(arguments.required("sites").split(",", -1))
+                : List.of();
         writes = new OperatorWriteSimulator(directories, Duration.ofMillis(50));
     }
 
@@ -115,10 +117,12 @@ final class FailoverDemo {
         writes.stop();
         pause(1500);
         await(() -> all(traffic, users).allMatch(exchange -> exchange.lost() == 0));
-        String names = victims.stream().map(each -> String.valueOf(each.getFileName())).collect(Collectors.joining(" and "));
+        String names =
+                victims.stream().map(each -> String.valueOf(each.getFileName())).collect(Collectors.joining(" and "));
         String role = isLeader ? "the leader of term " + before.term() : "a follower; the leader is " + before.node();
         if (!sites.isEmpty()) {
-            role = "the whole site " + sites.get(victim) + "; the leader of term " + before.term() + " is " + before.node();
+            role = "the whole site " + sites.get(victim) + "; the leader of term " + before.term() + " is "
+                    + before.node();
         }
         events.add(new Event(0, "kill -9 " + names + ", " + role));
 

@@ -108,6 +108,10 @@ final class SiteCluster implements AutoCloseable {
         ProcessBuilder builder = new ProcessBuilder(new ArrayList<>(host.wrapper()));
         builder.command()
                 .addAll(List.of(distribution.resolve("bin/trestle").toString(), "run", "--config", config.toString()));
+        if (host.equals(witness)) {
+            builder.environment()
+                    .merge("TRESTLE_JAVA_OPTS", SitesBench.WITNESS_JAVA_OPTIONS, (given, own) -> given + " " + own);
+        }
         process.start(builder, logs.resolve(host.name() + ".log"));
     }
 

@@ -17,9 +17,12 @@ import org.trestle.deploy.bench.sites.SitesWorkload.Result;
 
 /** The entry point of {@code deploy/bench sites}. It must run in a network namespace of its own. */
 public final class SitesBench {
+    /** The heap that the manual recommends for a witness. */
+    public static final String WITNESS_JAVA_OPTIONS = "-Xmx160m";
+
     private static final String USAGE = """
             usage: deploy/bench sites [OPTION]...
-              --round-trips MS,...  the round-trip times between the sites, in this order (default 0,1,20,80,0)
+              --round-trips MS,...  the round-trip times between the sites, in this order (default 80,20,1,0)
               --nodes N             nodes in each of the two sites, in addition to the witness (default 2)
               --rooms N             rooms with one occupant per node; each has one message in flight (default 500)
               --warm-up N           seconds at saturation before the first measurement (default 90)
@@ -37,10 +40,10 @@ public final class SitesBench {
 
     record Options(List<Integer> roundTrips, int nodes, int rooms, int warmUp, int seconds, String text, Path output) {
         static Options parse(BenchmarkArguments arguments) {
-            String roundTrips = arguments.text("--round-trips", "0,1,20,80,0");
+            String roundTrips = arguments.text("--round-trips", "80,20,1,0");
             if (!roundTrips.matches("[0-9]{1,3}(,[0-9]{1,3})*")) {
                 throw new IllegalArgumentException(
-                        "--round-trips needs milliseconds from 0 to 999, such as 0,20, not " + roundTrips);
+                        "--round-trips needs milliseconds from 0 to 999, such as 20,0, not " + roundTrips);
             }
             Options options = new Options(
                     Stream.of(roundTrips.split(",")).map(Integer::valueOf).toList(),
@@ -92,10 +95,11 @@ public final class SitesBench {
         try (SiteNetwork network = SiteNetwork.open(List.of(SiteCluster.EAST, SiteCluster.WEST, SiteCluster.THIRD));
                 SiteCluster cluster = new SiteCluster(distribution, scratch, logs, network, options.nodes);
                 LoadGenerator generator = new LoadGenerator(CLIENT_NETWORK)) {
+            network.setRoundTrip(Duration.ofMillis(options.roundTrips.get(0)));
             System.out.println("starting the cluster; its logs are in " + logs);
             cluster.start(options.text, 1 + options.clients() / SESSIONS_PER_ACCOUNT);
             System.out.println("logging in " + options.clients() + " clients");
-            SitesWorkload workload = new SitesWorkload(network, cluster, generator);
+            SitesWorkload workload = new SitesWorkload(network, cluster, generator, options.roundTrips.get(0));
             workload.open(options.rooms);
             System.out.println("warming up for " + options.warmUp + " s");
             workload.warmUp(Duration.ofSeconds(options.warmUp));
@@ -125,6 +129,7 @@ public final class SitesBench {
 
                 %s
                 The throughput with %d messages in flight, over %d s. The nodes refused %d messages, which were sent again.
+                The generator's limit is the rate that this number would allow if the delay stayed as at light load.
 
                 %s""",
                 HostDescription.describe(),
@@ -140,6 +145,6 @@ public final class SitesBench {
                 options.clients(),
                 options.seconds,
                 refusals,
-                SitesReport.throughput(results));
+                SitesReport.throughput(results, options.clients()));
     }
 }

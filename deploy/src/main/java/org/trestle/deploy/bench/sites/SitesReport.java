@@ -35,10 +35,10 @@ final class SitesReport {
     }
 
     /** Returns the throughput, also as a share of the highest throughput without delay. */
-    static String throughput(List<Result> results) {
+    static String throughput(List<Result> results, int inFlight) {
         StringBuilder table = new StringBuilder("""
-                | Round trip | Messages/s | Share of the best at 0 ms | Median delay | CPU in cores | Leader | Elections |
-                |---:|---:|---:|---:|---|---|---:|
+                | Round trip | Messages/s | Share of that at 0 ms | Generator's limit | Median delay | CPU in cores | Leader | Elections |
+                |---:|---:|---:|---:|---:|---|---|---:|
                 """);
         double undelayed = results.stream()
                 .filter(result -> result.roundTripMillis() == 0)
@@ -47,10 +47,11 @@ final class SitesReport {
                 .orElse(Double.NaN);
         for (Result result : results) {
             table.append(format(
-                    "| %d ms | %,.0f | %s | %.0f ms | %s, delay line %.2f | %s | %d |%n",
+                    "| %d ms | %,.0f | %s | %,.0f | %.0f ms | %s, delay line %.2f | %s | %d |%n",
                     result.roundTripMillis(),
                     result.messagesPerSecond(),
                     ratio("%.0f %%", 100 * result.messagesPerSecond(), undelayed),
+                    1000 * inFlight / slowestMedian(result),
                     result.saturated().medianMillis(),
                     result.saturated().cpu().describe(),
                     result.delayLineCores(),

@@ -18,6 +18,9 @@ final class SitesWorkload {
     static final int LIGHT_RATE = 100;
 
     private static final Duration SETTLE = Duration.ofSeconds(2);
+    /** The nodes use the minimum of their last eight pings, which are 2 s apart, as the round-trip time. */
+    private static final Duration LONGER_DELAY_IS_NOTICED = Duration.ofSeconds(18);
+
     private static final int PARALLEL_OPENINGS = 100;
 
     private final SiteNetwork network;
@@ -25,6 +28,7 @@ final class SitesWorkload {
     private final LoadGenerator generator;
     private final TrafficDriver driver;
     private int senders;
+    private int currentRoundTripMillis;
 
     // These two fields are confined to the generator's event loop.
     private final Map<Direction, List<Long>> delayNanos = new HashMap<>();
@@ -54,7 +58,8 @@ final class SitesWorkload {
         }
     }
 
-    SitesWorkload(SiteNetwork network, SiteCluster cluster, LoadGenerator generator) {
+    SitesWorkload(SiteNetwork network, SiteCluster cluster, LoadGenerator generator, int roundTripMillis) {
+        this.currentRoundTripMillis = roundTripMillis;
         this.network = network;
         this.cluster = cluster;
         this.generator = generator;
@@ -105,6 +110,10 @@ final class SitesWorkload {
     /** Measures the light load for half of {@code seconds}, and saturation for {@code seconds}. */
     Result measure(int roundTripMillis, int seconds) throws IOException {
         network.setRoundTrip(Duration.ofMillis(roundTripMillis));
+        if (roundTripMillis > currentRoundTripMillis) {
+            generator.pause(LONGER_DELAY_IS_NOTICED);
+        }
+        currentRoundTripMillis = roundTripMillis;
         List<Host> servers = cluster.servers();
         double ping = network.ping(servers.get(0), servers.get(1));
         SiteCluster.Leader leader = cluster.leader();
