@@ -43,8 +43,9 @@ import org.trestle.deploy.history.HistoryVerdict;
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 final class SiteHistoriesIT {
     private static final List<String> USERS = List.of("alice", "bob", "carol", "dave");
-    private static final long EVERY_MILLIS = Long.getLong("trestle.every", SiteMeasurements.TIMED ? 100 : 400);
+    private static final long EVERY_MILLIS = Long.getLong("trestle.every", 400);
     private static final long LEASE_MILLIS = SiteMeasurements.TIMED ? 2_000 : 10_000;
+    private static final int PROBE_MILLIS = 100;
     private static final int SHOWN_VIOLATIONS = 3;
 
     private static final long RESUME_AFTER_KILL_MILLIS = 5_000;
@@ -333,7 +334,10 @@ final class SiteHistoriesIT {
     /** Waits until each user has an acknowledgement for a stanza that it sends from now on. Returns the milliseconds. */
     private long awaitUsers() {
         long now = System.nanoTime();
-        return Await.untilTrue(
-                Await.TIMEOUT, () -> "all users are connected and acknowledged", () -> users.isAcknowledgedSince(now));
+        return Await.untilTrue(Await.TIMEOUT, () -> "all users are connected and acknowledged", () -> {
+            users.requestAcknowledgements(now);
+            pause(PROBE_MILLIS);
+            return users.isAcknowledgedSince(now);
+        });
     }
 }

@@ -405,6 +405,17 @@ final class SimulatedXmppClient {
         }
     }
 
+    /** Pings the server and requests an acknowledgement at once, if the client is connected. */
+    void requestAcknowledgement() {
+        writing.lock();
+        try {
+            sinceAckRequest = STANZAS_PER_ACK_REQUEST;
+            ping();
+        } finally {
+            writing.unlock();
+        }
+    }
+
     /** Sends an IQ request. */
     void request(String iq) {
         send(iq);

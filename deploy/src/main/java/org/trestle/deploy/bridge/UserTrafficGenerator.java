@@ -167,6 +167,13 @@ public final class UserTrafficGenerator implements SimulatedXmppClient.Listener,
         return people.values().stream().allMatch(person -> person.isAcknowledgedSince(nanos));
     }
 
+    /** Makes each user for whom {@link #isAcknowledgedSince} is false send a stanza and request its acknowledgement. */
+    public void requestAcknowledgements(long nanos) {
+        people.values().stream()
+                .filter(person -> !person.isAcknowledgedSince(nanos))
+                .forEach(SimulatedXmppClient::requestAcknowledgement);
+    }
+
     /**
      * Returns whether the last message of each sender has reached each of its receivers or was returned as an error.
      */
