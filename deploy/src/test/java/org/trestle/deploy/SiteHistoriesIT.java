@@ -241,10 +241,15 @@ final class SiteHistoriesIT {
         sites.nodesIn(site).forEach(content::store);
         CompletableFuture<CompletableFuture<Long>> resumed = new CompletableFuture<>();
         PageScript.Action fault = () -> resumed.complete(begin(event, site));
-        if (calls == null) {
+        if (calls != null) {
+            try {
+                measurements.time(event, "Sound and video are back", calls.holdCall(site, fault), SOUND_MILLIS);
+            } catch (AssertionError failed) {
+                measurements.failure(event, "The call", failed.getMessage()); // The run goes on, and fails at its end.
+            }
+        }
+        if (!resumed.isDone()) {
             fault.run();
-        } else {
-            measurements.time(event, "Sound and video are back", calls.holdCall(site, fault), SOUND_MILLIS);
         }
         measurements.time(
                 event,

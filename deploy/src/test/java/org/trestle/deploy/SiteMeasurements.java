@@ -36,11 +36,16 @@ final class SiteMeasurements {
         }
     }
 
+    void failure(SiteEvent event, String what, String reason) {
+        table.append("| " + event + " | " + what + " | failed | |\n");
+        exceeded.add(event + ": " + what + " failed: " + reason);
+    }
+
     String table() {
         return table.toString();
     }
 
-    /** Returns the measurements that exceed their limits. */
+    /** Returns the measurements that failed or exceed their limits. */
     List<String> exceeded() {
         return exceeded;
     }

@@ -56,7 +56,8 @@ final class TwoSites implements AutoCloseable {
             if (defaultTimeouts) {
                 node.useDefaultTimeouts();
             }
-            node.configure("trestle.site = " + siteOf(node));
+            // A relay denies private addresses as peers unless they are listed, and all hosts here have one.
+            node.configure("trestle { site = %s, turn.peers.allow = [\"%s\"] }".formatted(siteOf(node), network.network()));
         }
         witness().makeWitness();
         cluster.form();
