@@ -177,7 +177,8 @@ final class SiteHistoriesIT {
         users.connect();
         rover.move();
         awaitUsers();
-        users.send(EVERY_MILLIS);
+        // The browsers need most of the processor time of a small host.
+        users.send(calls == null ? EVERY_MILLIS : 3 * EVERY_MILLIS);
         writes.start();
         for (SiteEvent event : events) {
             apply(event);

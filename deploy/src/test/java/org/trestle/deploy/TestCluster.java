@@ -88,16 +88,17 @@ final class TestCluster implements AutoCloseable {
         newcomer.command(words.toArray(String[]::new));
     }
 
-    /** Waits until every node is ready and reports all nodes as up and as peers, and a leader. */
+    /** Waits until every node is ready and reports all nodes as up, all but a witness as peers, and a leader. */
     void awaitHealthy() {
         int count = nodes.size();
+        long servers = nodes.stream().filter(node -> !node.isWitness()).count();
         for (NodeProcess node : nodes) {
             Await.untilTrue(LIMIT, () -> node + " reports all nodes up: " + status(node) + node.tail(), () -> {
                 String status = status(node);
                 return status.matches("(?s)State: (LEADER|FOLLOWER)\n.*")
                         && status.contains(count + " of " + count + " up")
                         && status.contains("(Leader)")
-                        && peers(status).size() == count;
+                        && peers(status).size() == servers;
             });
             // A node opens its XMPP ports a moment after it has a quorum again. One that is draining keeps them closed.
             long deadline = System.nanoTime() + PORT_DELAY.toNanos();
