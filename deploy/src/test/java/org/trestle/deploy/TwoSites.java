@@ -57,7 +57,8 @@ final class TwoSites implements AutoCloseable {
                 node.useDefaultTimeouts();
             }
             // A relay denies private addresses as peers unless they are listed, and all hosts here have one.
-            node.configure("trestle { site = %s, turn.peers.allow = [\"%s\"] }".formatted(siteOf(node), network.network()));
+            node.configure(
+                    "trestle { site = %s, turn.peers.allow = [\"%s\"] }".formatted(siteOf(node), network.network()));
         }
         witness().makeWitness();
         cluster.form();

@@ -20,7 +20,8 @@ final class WitnessIT {
             NodeProcess witness = cluster.node(3);
             east.configure("trestle.site = east");
             west.configure("trestle.site = west");
-            witness.configure("trestle { site = third, cluster.witness = true }");
+            witness.configure("trestle.site = third");
+            witness.makeWitness();
             cluster.form();
             cluster.addUser("alice", "secret");
             cluster.addUser("bob", "secret");
