@@ -207,7 +207,8 @@ final class FederationStreamTest {
         try (Wire recipient = a.client(1, "rate");
                 Wire peer = authenticated(0, "fast.test", "")) {
             double before = a.counted("rate-limited");
-            peer.send(message("x@fast.test", "rate@a.test/r", "x".repeat(68_000))
+            // The burst is 64 KiB, and a message counts three times.
+            peer.send(message("x@fast.test", "rate@a.test/r", "x".repeat(23_000))
                     + message("x@fast.test", "rate@a.test/r", "last"));
             recipient.until("x</body>.*last</body>");
             assertTrue(a.counted("rate-limited") > before);

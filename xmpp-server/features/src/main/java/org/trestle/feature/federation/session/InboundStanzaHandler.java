@@ -57,6 +57,9 @@ final class InboundStanzaHandler {
      */
     private static final int STANZA_OVERHEAD_BYTES = 200;
 
+    /** A stanza that is stored is logged and written by at least three nodes, each of which has its own rate limit. */
+    private static final int STORED_WEIGHT = 3;
+
     private static final int MAX_CACHED_SENDERS = 64;
 
     /**
@@ -227,7 +230,7 @@ final class InboundStanzaHandler {
             if (!hasValidAddresses(stanza.from(), stanza.to())) {
                 return;
             }
-            route(ContentNamespace.inbound(stanza), cost);
+            cost = route(ContentNamespace.inbound(stanza), cost);
         } else if (result instanceof StanzaParseResult.Refused refused) {
             Stanza reply = refused.reply();
             services.meters().count(Event.STANZA_REFUSED);
@@ -267,23 +270,27 @@ final class InboundStanzaHandler {
         return false;
     }
 
-    private void route(Stanza stanza, int cost) {
+    /** Routes or refuses a stanza of {@code bytes} bytes, and returns its cost for the rate limit. */
+    private int route(Stanza stanza, int bytes) {
         Jid from = Objects.requireNonNull(stanza.from());
         Jid to = Objects.requireNonNull(stanza.to());
         boolean toAccounts = services.isAccountDomain().test(to.domain());
+        boolean mayBeStored = mayBeStored(stanza, toAccounts);
         if (toAccounts
                 && to.local() == null
                 && stanza instanceof Iq iq
                 && iq.isRequest()
                 && !PUBLIC_REQUESTS.contains(String.valueOf(iq.content().firstNamespace()))) {
             refuse(stanza, StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
-        } else if (mayBeStored(stanza, toAccounts)
-                && !services.limiter().admitsStored(Objects.requireNonNull(domains.get(from.domain())), cost)) {
+        } else if (mayBeStored
+                && !services.limiter().admitsStored(Objects.requireNonNull(domains.get(from.domain())), bytes)) {
             refuse(stanza, OVER_QUOTA);
         } else {
             services.meters().count(Event.STANZA_RECEIVED);
             sender(from, toAccounts).stanza(stanza);
+            return mayBeStored ? STORED_WEIGHT * bytes : bytes;
         }
+        return bytes;
     }
 
     /** Returns whether the stanza can end up in an archive, in offline storage, in a roster or in a service's data. */
