@@ -12,6 +12,7 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.trestle.runtime.pki.CertificateSubject;
@@ -22,6 +23,8 @@ import org.trestle.runtime.pki.Certificates;
  * direct TLS, and confirms every dialback key (XEP-0220).
  */
 final class MockRemoteServer implements AutoCloseable {
+    private static final Pattern START_TAG = Pattern.compile("<(db:result|db:verify|message|presence|iq) [^>]*>");
+
     private final ServerSocket listener;
     private final Queue<RawClient> links = new ConcurrentLinkedQueue<>();
     private final Consumer<String> received;
@@ -77,7 +80,7 @@ final class MockRemoteServer implements AutoCloseable {
                     + UUID.randomUUID()
                     + "'><stream:features><dialback xmlns='urn:xmpp:features:dialback'/></stream:features>");
             while (true) {
-                String tag = link.await("<(db:result|db:verify|message|presence|iq) [^>]*>");
+                String tag = link.awaitTag(START_TAG);
                 if (tag.startsWith("<db:")) {
                     link.write(tag.substring(0, tag.indexOf(' ')) + " from='" + RawClient.attribute(tag, "to")
                             + "' to='" + RawClient.attribute(tag, "from") + "' type='valid'"

@@ -108,7 +108,15 @@ public final class RawClient implements AutoCloseable {
 
     /** Reads until the pattern matches, discards the input up to the end of the match, and returns the match. */
     public String await(String regex) throws IOException {
-        Pattern pattern = Pattern.compile(regex);
+        return await(Pattern.compile(regex), false);
+    }
+
+    /** Like {@link #await(String)}, for a single tag. It does not search large content again after each read. */
+    String awaitTag(Pattern tag) throws IOException {
+        return await(tag, true);
+    }
+
+    private String await(Pattern pattern, boolean isTag) throws IOException {
         byte[] buffer = new byte[16 << 10];
         while (true) {
             Matcher match = pattern.matcher(unread);
@@ -117,9 +125,13 @@ public final class RawClient implements AutoCloseable {
                 unread.delete(0, match.end());
                 return found;
             }
+            if (isTag) {
+                int open = unread.lastIndexOf("<");
+                unread.delete(0, open > unread.lastIndexOf(">") ? open : unread.length());
+            }
             int count = socket.getInputStream().read(buffer);
             if (count < 0) {
-                throw new EOFException("the node closed the connection before " + regex + ": " + unread);
+                throw new EOFException("the node closed the connection before " + pattern + ": " + unread);
             }
             unread.append(new String(buffer, 0, count, StandardCharsets.ISO_8859_1));
         }
