@@ -317,6 +317,7 @@ final class AtomixLog implements ReplicatedLog {
         raft.getThreadContext().execute(() -> {
             avoidance.elected();
             session.leaderChanged();
+            batcher.sendNextBatch();
         });
         changed();
     }

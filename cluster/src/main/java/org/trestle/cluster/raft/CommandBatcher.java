@@ -250,9 +250,13 @@ final class CommandBatcher {
         }
     }
 
-    private void sendNextBatch() {
+    /**
+     * Hands queued commands to the session. Without a leader they stay queued, where they can time out without an
+     * effect; the session would keep them until a quorum returns. Runs on the Raft thread.
+     */
+    void sendNextBatch() {
         RaftClientSession ready = session;
-        while (ready != null && !closed && (ready.outstanding() == 0 || mayPipeline(ready))) {
+        while (ready != null && !closed && ready.hasLeader() && (ready.outstanding() == 0 || mayPipeline(ready))) {
             SentBatch batch = nextBatch();
             if (batch == null) {
                 return;

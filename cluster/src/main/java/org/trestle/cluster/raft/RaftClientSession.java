@@ -128,6 +128,11 @@ final class RaftClientSession {
         return outstanding.size();
     }
 
+    /** Returns whether this node knows a leader to which it could send a batch. */
+    boolean hasLeader() {
+        return raft.getLeader() != null;
+    }
+
     void submit(byte[] bytes, CommitCallback whenCommitted) {
         Batch batch = new Batch(bytes, whenCommitted);
         batch.sequence = ++sequence;

@@ -100,6 +100,36 @@ final class AtomixLogGuardsTest {
     }
 
     @Test
+    void aCommandThatFailsOnANodeWithoutALeaderNeverTakesEffect() {
+        LogTuning hasty = new LogTuning(
+                LogCluster.TUNING.election(),
+                LogCluster.TUNING.heartbeat(),
+                LogCluster.TUNING.request(),
+                Duration.ofSeconds(1),
+                LogCluster.TUNING.pending());
+        try (LogCluster nodes =
+                new LogCluster(directory, AtomixLogGuardsTest::engine, RecordingMachine::new, hasty).form(3)) {
+            Node cut = nodes.follower();
+            LogCluster.submit(cut, "before-", 1);
+            nodes.hub.isolate(cut.id, nodes.ids());
+            nodes.await(
+                    "the loss of the leader",
+                    LogCluster.SOON,
+                    () -> cut.log().status().leader() == null);
+            CompletableFuture<byte[]> refused =
+                    cut.log().submit(LogCluster.bytes("refused")).toCompletableFuture();
+            assertThrows(AssertionError.class, () -> LogCluster.get(refused));
+            nodes.hub.heal();
+            nodes.await(
+                    "the return of the leader",
+                    LogCluster.SOON,
+                    () -> cut.log().status().leader() != null);
+            LogCluster.submit(cut, "after-", 1);
+            assertEquals(List.of("before-0", "after-0"), cut.tally().words());
+        }
+    }
+
+    @Test
     void logReadersAreClosed() {
         try (LogCluster nodes = nodes(10).form(3)) {
             for (int i = 0; i < 12; i++) {
