@@ -31,6 +31,12 @@ public record ClusterStatus(
         @Nullable String notice,
         @Nullable ReplicatedStateMemoryUsage state) {
 
+    /** Returns whether a witness is the leader, which it is only until another member has its log. */
+    public boolean isLedByWitness() {
+        return peers.stream()
+                .anyMatch(peer -> peer.id().equals(leader) && peer.placement().witness());
+    }
+
     /**
      * A cluster member.
      *

@@ -298,12 +298,11 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
      * a link would both continue, and the one that the next leader declares lost would have outdated replicas.
      */
     private CompletionStage<?> checkQuorum() {
-        return cluster.tables().barrier().thenCompose(committed -> {
-            NodeId leader = cluster.status().leader();
-            return leader != null && cluster.sites().isWitness(leader)
-                    ? CompletableFuture.failedFuture(new ClusterUnavailableException("a witness is the leader"))
-                    : CompletableFuture.completedFuture(null);
-        });
+        return cluster.tables()
+                .barrier()
+                .thenCompose(committed -> cluster.status().isLedByWitness()
+                        ? CompletableFuture.failedFuture(new ClusterUnavailableException("a witness is the leader"))
+                        : CompletableFuture.completedFuture(null));
     }
 
     private ReplicationBatcher newBatcher(EventLoop loop) {
