@@ -6,6 +6,7 @@ import static org.trestle.server.RoomClients.ROOM;
 
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -25,21 +26,21 @@ import org.trestle.protocol.xml.Element;
 final class MessageCostTest extends ReplicatedClusterFixture {
     private static final int STANZAS = 20;
 
-    /** On a busy host, an acknowledgement may need a task of its own. */
-    private static final int SCHEDULING_HAND_OFFS = 2;
-
     /** The sender's node replicates its count of handled stanzas. */
     private static final int SENDER_FRAMES = 1;
 
     /** The number of event loops that serve the occupants of {@link #meeting}. */
     private static final int MEETING_LOOPS = 3;
 
-    /** The limits for one stanza. */
+    /**
+     * The limits for one stanza. They hold for the least favorable schedule, in which every acknowledgement needs a task
+     * of its own. A favorable one saves up to five hand-offs of about 550 bytes each.
+     */
     private record Cost(int commands, int frames, int handOffs, int allocatedBytes, int logBytes) {}
 
     @Test
     void aChatMessageIsForwardedOnceAndReplicatedOnce() throws Exception {
-        assertCost(new Cost(0, SENDER_FRAMES + 2, 8, 6_500, 0), List.of(bob), () -> alice.chat(bob.jid, "hello"));
+        assertCost(new Cost(0, SENDER_FRAMES + 2, 12, 9_000, 0), List.of(bob), () -> alice.chat(bob.jid, "hello"));
     }
 
     @Test
@@ -48,14 +49,14 @@ final class MessageCostTest extends ReplicatedClusterFixture {
             ArchiveFixture.await(
                     cluster.node(0).accounts.add(user.jid.bare().toString(), "a password that is good", false));
         }
-        assertCost(new Cost(1, SENDER_FRAMES + 1, 6, 36_000, 240), List.of(bob), () -> alice.chat(bob.jid, "hello"));
+        assertCost(new Cost(1, SENDER_FRAMES + 1, 8, 36_000, 240), List.of(bob), () -> alice.chat(bob.jid, "hello"));
     }
 
     @Test
     void aRoomMessageIsOneCommandAndOneFramePerRecipientLoop() throws Exception {
         List<Peer> occupants = meeting();
         assertCost(
-                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 9, 66_000, 400),
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 11, 66_000, 400),
                 occupants,
                 () -> alice.message(Message.Type.GROUPCHAT, ROOM, "hi"));
     }
@@ -67,7 +68,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
                 .child("sources", "x".repeat(2000))
                 .build();
         assertCost(
-                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 11, 110_000, 2_400),
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 16, 110_000, 2_400),
                 occupants,
                 () -> alice.send(Presence.of(Presence.Type.AVAILABLE, null, RoomClients.in("alice"), status)));
     }
@@ -105,9 +106,8 @@ final class MessageCostTest extends ReplicatedClusterFixture {
                 enabled(recipient);
             }
         }
-        // The cheapest stanza counts, because the first ones load classes, and others coincide with background work.
-        long handOffs = Long.MAX_VALUE;
-        long allocated = Long.MAX_VALUE;
+        long[] handOffsByStanza = new long[STANZAS];
+        long[] allocatedByStanza = new long[STANZAS];
         long logBytes = 0;
         for (int i = 0; i < STANZAS; i++) {
             cluster.settle();
@@ -125,15 +125,22 @@ final class MessageCostTest extends ReplicatedClusterFixture {
             assertEquals(limit.commands(), cluster.log().size() - commandsBefore, "log commands");
             long sent = cluster.frames() - framesBefore;
             assertTrue(sent > 0 && sent <= limit.frames(), sent + " frames instead of at most " + limit.frames());
-            handOffs = Math.min(handOffs, cluster.handOffs() - handOffsBefore);
-            allocated = Math.min(allocated, cluster.allocatedBytes() - allocatedBefore);
+            handOffsByStanza[i] = cluster.handOffs() - handOffsBefore;
+            allocatedByStanza[i] = cluster.allocatedBytes() - allocatedBefore;
             logBytes = Math.max(logBytes, cluster.log().bytes() - logBytesBefore);
         }
+        long handOffs = firstQuartile(handOffsByStanza);
+        long allocated = firstQuartile(allocatedByStanza);
         String measured =
                 handOffs + " hand-offs, " + allocated + " bytes allocated, " + logBytes + " in the log; " + limit;
         System.out.println("measured: " + measured);
-        assertTrue(handOffs > 0 && handOffs <= limit.handOffs() + SCHEDULING_HAND_OFFS, measured);
+        assertTrue(handOffs > 0 && handOffs <= limit.handOffs(), measured);
         assertTrue(allocated > 0 && allocated <= limit.allocatedBytes(), measured);
         assertTrue(logBytes <= limit.logBytes(), measured);
+    }
+
+    /** Ignores the first stanzas, which load classes, and those that coincide with background work. */
+    private static long firstQuartile(long[] costs) {
+        return Arrays.stream(costs).sorted().toArray()[costs.length / 4];
     }
 }
