@@ -8,9 +8,11 @@ import static org.trestle.server.FederationTest.chat;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.server.FederatedNetwork.Site;
@@ -30,6 +32,7 @@ final class FederationDoubleFailureTest {
 
     private FederatedNetwork network;
     private Site a;
+    private int bystander;
     private Wire alice;
     private Wire bob;
 
@@ -47,7 +50,7 @@ final class FederationDoubleFailureTest {
             opener.send(chat("bob@b.test/r", 0));
             awaitCondition("node 0 has queued the message", () -> queuedOn(0) == 1);
         }
-        int bystander = 1;
+        bystander = 1;
         while (bystander == standbyOf(0, 0) || bystander == standbyOf(0, nodes / 2 - 1)) {
             bystander++;
         }
@@ -191,6 +194,56 @@ final class FederationDoubleFailureTest {
         TestCluster.Node standby = a.cluster.node(standbyOf(0, 0));
         standby.answers.get("federation-takeover").apply(takeoverPoll(standby));
         awaitCondition("the former owner has resent its queue", () -> queuedOn(standbyOf(0, 0)) == MESSAGES + 1);
+        expectAllOnceAndInOrder();
+    }
+
+    @Test
+    void aNewOwnerWithoutAReplicaDropsWhatBothTheFormerOwnerAndTheSendersNodeResend() throws Exception {
+        start(3);
+        TestCluster.Node owner = a.cluster.node(0);
+        Wire other = a.client(bystander, "other");
+        owner.standbyAcksBlocked = true;
+        send();
+        awaitCondition("the owner has the messages", () -> queuedOn(0) == MESSAGES + 1);
+
+        // The owner is unreachable for a while, and its standby neither claims the link nor objects to another claim.
+        TestCluster.Node standby = a.cluster.node(standbyOf(0, 0));
+        a.cluster.log().stall(standby.id);
+        standby.answers.put("federation-takeover", request -> CompletableFuture.completedFuture(new byte[] {0}));
+        a.cluster.log().lag(owner.id, true);
+        owner.dead = true;
+        awaitCondition("the sender's node has taken the link over", () -> {
+            other.send("<iq type='result' id='wanted' to='b.test'/>"); // A node claims a link only for a new stanza.
+            return queuedOn(bystander) > MESSAGES;
+        });
+        owner.dead = false;
+        a.cluster.log().lag(owner.id, false);
+
+        awaitCondition("the former owner has resent its queue", () -> a.counted("duplicate-dropped") == MESSAGES);
+        a.cluster.log().release(standby.id);
+        network.refusals.set(0);
+        alice.send(chat("bob@b.test/r", MESSAGES + 1));
+        for (int i = 1; i <= MESSAGES; i++) {
+            assertEquals(Integer.toString(i), bob.until("<body>(\\d+)<").group(1));
+        }
+        assertEquals("0", bob.until("<body>(\\d+)<").group(1)); // Only the former owner had this one.
+        assertEquals(Integer.toString(MESSAGES + 1), bob.until("<body>(\\d+)<").group(1));
+    }
+
+    @Test
+    void stanzasInFlightToTheFormerOwnerGoFirstInAClusterWithOlderMembers() throws Exception {
+        start(3);
+        a.cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_STORE_AND_QUOTAS);
+        a.cluster.node(0).jammed(true);
+        send();
+        alice.send(PING).until("id=.local.");
+        a.status(bystander); // The node has forwarded the messages when it answers.
+
+        TestCluster.Node standby = a.cluster.node(standbyOf(0, 0));
+        standby.answers.get("federation-takeover").apply(takeoverPoll(standby));
+        awaitCondition("the new owner has the messages", () -> queuedOn(standbyOf(0, 0)) == MESSAGES + 1);
+        a.cluster.node(0).jammed(false);
+
         expectAllOnceAndInOrder();
     }
 

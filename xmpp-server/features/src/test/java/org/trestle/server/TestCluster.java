@@ -259,6 +259,9 @@ final class TestCluster implements AutoCloseable {
         /** How long the other nodes have received nothing from this one. */
         volatile Duration silence = Duration.ZERO;
 
+        /** Makes the server on this node behave as it does in a cluster with older members. */
+        volatile int maxLevel = Integer.MAX_VALUE;
+
         volatile boolean serving = true;
         volatile boolean leads;
         volatile boolean withdrawn;
@@ -400,7 +403,7 @@ final class TestCluster implements AutoCloseable {
 
         @Override
         public int level() {
-            return state.level();
+            return Math.min(state.level(), maxLevel);
         }
 
         @Override

@@ -80,6 +80,19 @@ public final class DuplicateFilter {
         return isNew;
     }
 
+    /**
+     * Returns whether a sequence number is known to have been received, without recording it. Unlike {@link #isNew}, this
+     * never mistakes a late stanza for a duplicate, because a number that is too old for the sliding window is unknown.
+     */
+    public boolean contains(String sender, int number) {
+        Window window = bySender.get(sender);
+        if (window == null) {
+            return false;
+        }
+        int behind = window.last - number;
+        return behind == 0 || (behind > 0 && behind <= WINDOW && (window.receivedBits & (1L << (behind - 1))) != 0);
+    }
+
     /** Returns an estimate of the heap that the filter holds, in bytes. */
     public long footprint() {
         return (long) bySender.size() * SENDER_BYTES;

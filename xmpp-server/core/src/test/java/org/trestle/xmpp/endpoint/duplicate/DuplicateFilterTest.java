@@ -49,4 +49,18 @@ final class DuplicateFilterTest {
         assertFalse(next.isNew("b", 7));
         assertTrue(next.isNew("c", 7));
     }
+
+    @Test
+    void containsReportsOnlyWhatIsKnownAndRecordsNothing() {
+        DuplicateFilter filter = new DuplicateFilter();
+        for (int number : new int[] {1, 36, 99, 100}) {
+            filter.isNew("sender", number);
+        }
+
+        for (int number = 1; number <= 101; number++) {
+            assertEquals(number == 36 || number == 99 || number == 100, filter.contains("sender", number));
+        }
+        assertFalse(filter.contains("other", 100));
+        assertTrue(filter.isNew("sender", 98));
+    }
 }

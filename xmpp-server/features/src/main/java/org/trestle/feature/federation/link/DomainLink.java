@@ -234,7 +234,7 @@ final class DomainLink {
         if (ownership.isOwnerLost() || (next != null && next.hasReplica())) {
             forwarder.drainTo(buffer::addReturned);
         } else {
-            // The previous owner is running, and resends its queue itself under new numbers.
+            // The previous owner is running, and resends its queue itself.
             forwarder.drainTo((stanza, handled) -> LinkFailoverBuffer.complete(handled));
         }
         relayUntilNanos = services.federation.nanos();
@@ -290,10 +290,16 @@ final class DomainLink {
                     .filter(stanza -> now - stanza.queuedNanos() < timeout)
                     .forEach(stanza -> buffer.addReturned(stanza.queuedAt(now), null));
         } else {
-            // These stanzas are sent before buffered ones that were numbered earlier.
-            StanzaSequence resent = new StanzaSequence(services.random);
-            unacknowledged.forEach(
-                    stanza -> buffer.addReturned(resent.next(stanza.stanza(), stanza.principal(), now), null));
+            // The new owner may be past the log entries of these stanzas, so those from the log need sequence numbers.
+            StanzaSequence fromLog = new StanzaSequence(services.random);
+            long round = services.random.nextLong();
+            for (QueuedStanza stanza : unacknowledged) {
+                buffer.addReturned(
+                        stanza.isFromLog()
+                                ? fromLog.next(stanza.stanza(), stanza.principal(), now)
+                                : stanza.resentIn(round, now),
+                        null);
+            }
         }
     }
 

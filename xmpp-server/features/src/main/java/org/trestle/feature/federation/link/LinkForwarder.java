@@ -43,11 +43,10 @@ final class LinkForwarder {
      * stanza has been confirmed or bounced.
      */
     boolean forward(NodeId to, QueuedStanza stanza, @Nullable CompletableFuture<Void> handled) {
-        boolean confirming = services.cluster.level() >= CONFIRMING_LEVEL;
-        boolean keep = confirming && services.admits(stanza, unconfirmed.bytes());
+        boolean keep = services.admits(stanza, unconfirmed.bytes());
         // The owner accepts unavailable presence even if its queue is full; see OutboundQueue.isEndOfPresence.
         boolean exempt = stanza.stanza() instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE;
-        NodeBus.SendResult result = confirming && !keep && !exempt
+        NodeBus.SendResult result = !keep && !exempt
                 ? NodeBus.SendResult.UNREACHABLE
                 : services.cluster.bus().sendOrQueue(to, FederationFrameType.FORWARD.with(stanza));
         if (result == NodeBus.SendResult.UNREACHABLE) {
@@ -81,6 +80,11 @@ final class LinkForwarder {
     }
 
     private void send(Request pending) {
+        if (services.cluster.level() < CONFIRMING_LEVEL) {
+            // Keep the stanzas at least until the owner has received them, so that they go first if it is replaced.
+            services.cluster.bus().onAcknowledged(() -> services.federation.execute(() -> confirmed(pending.token())));
+            return;
+        }
         services.cluster
                 .bus()
                 .sendOrQueue(

@@ -47,6 +47,13 @@ final class OutboundQueue {
      */
     boolean record(QueuedStanza stanza) {
         if (!stanza.isFromLog()) {
+            String original = stanza.originalSequenceId();
+            if (original != null) {
+                if (filter.contains(original, stanza.number())) {
+                    return false;
+                }
+                filter.isNew(original, stanza.number()); // The stanza's sender may resend it too.
+            }
             return filter.isNew(stanza.sequenceId(), stanza.number());
         }
         if (!isAheadInLog(stanza)) {

@@ -1,7 +1,9 @@
 package org.trestle.feature.federation.link;
 
 import io.netty.buffer.ByteBuf;
+import java.util.Objects;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Principal;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
@@ -19,6 +21,27 @@ import org.trestle.protocol.stanza.StanzaCodec;
 record QueuedStanza(
         Stanza stanza, Principal principal, String sequenceId, int number, long logIndex, long queuedNanos) {
     private static final int OVERHEAD_BYTES = 256;
+
+    /** Starts the sequence ID of a {@linkplain #resentIn resent} stanza. A slash and the original ID follow the round. */
+    private static final String RESENT = "resent-";
+
+    /**
+     * Returns this stanza for a new owner that has no replica of its queue. That owner may have seen much later numbers of
+     * the stanza's sequence, and would drop it as too old, so it gets a sequence of its own that names the original one.
+     *
+     * @param round tells this resending of a queue apart from others
+     */
+    QueuedStanza resentIn(long round, long nanos) {
+        String id =
+                RESENT + Long.toHexString(round) + '/' + Objects.requireNonNullElse(originalSequenceId(), sequenceId);
+        return new QueuedStanza(stanza, principal, id, number, 0, nanos);
+    }
+
+    /** Returns the sequence ID that the stanza had before it was {@linkplain #resentIn resent}, or null if it was not. */
+    @Nullable
+    String originalSequenceId() {
+        return sequenceId.startsWith(RESENT) ? sequenceId.substring(sequenceId.indexOf('/') + 1) : null;
+    }
 
     boolean isFromLog() {
         return logIndex != 0;
