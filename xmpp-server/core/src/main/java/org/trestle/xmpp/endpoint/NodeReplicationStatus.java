@@ -26,7 +26,7 @@ public interface NodeReplicationStatus {
     /**
      * Runs {@code task} on the endpoint's event loop once the other nodes have acknowledged everything that this node
      * has sent so far, so that a crash of this node can no longer lose it. For a resumable endpoint, that includes its
-     * stanzas that are buffered for a failover.
+     * stanzas that are buffered for a failover. A node without a standby waits too, because the endpoint can still move.
      */
     void whenSafe(Endpoint endpoint, Runnable task);
 

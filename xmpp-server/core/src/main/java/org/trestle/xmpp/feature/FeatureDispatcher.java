@@ -29,6 +29,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.route.LocalStanzaHandler;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
@@ -151,9 +152,9 @@ public final class FeatureDispatcher implements LocalStanzaHandler, StreamNegoti
     }
 
     @Override
-    public boolean undeliverable(Message message, BareJid account, @Nullable StanzaSource sender) {
+    public boolean undeliverable(Message message, BareJid account, @Nullable StanzaSource sender, StanzaOrigin origin) {
         for (UndeliverableMessageHandler handler : unreceived) {
-            if (handler.handle(message, account, sender)) {
+            if (handler.handle(message, account, sender, origin)) {
                 return true;
             }
         }

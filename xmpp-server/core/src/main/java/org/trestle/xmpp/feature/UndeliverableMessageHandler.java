@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 
 /** Handles normal and chat messages for an account that has no resource to receive them (RFC 6121 8.5.2.2.1). */
 @FunctionalInterface
@@ -14,8 +15,9 @@ public interface UndeliverableMessageHandler {
      * last had the recipient, and must not block.
      *
      * @param account may not exist
+     * @param origin identifies the message if its sender resends it
      * @return true if the message was consumed; false to try the next handler. After the last handler, the sender gets
      *     {@code service-unavailable}
      */
-    boolean handle(Message message, BareJid account, @Nullable StanzaSource sender);
+    boolean handle(Message message, BareJid account, @Nullable StanzaSource sender, StanzaOrigin origin);
 }

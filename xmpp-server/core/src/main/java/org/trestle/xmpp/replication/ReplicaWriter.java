@@ -184,6 +184,11 @@ final class ReplicaWriter implements StreamManagementReplication {
     }
 
     @Override
+    public boolean hasReceived(String sequenceId, int sequenceNumber) {
+        return duplicateFilter != null && duplicateFilter.contains(sequenceId, sequenceNumber);
+    }
+
+    @Override
     public void advanceLogPosition(LogPosition position) {
         if (followsLog || mode != Mode.AWAITING_REPLICA) {
             lastLogIndex = position.index();

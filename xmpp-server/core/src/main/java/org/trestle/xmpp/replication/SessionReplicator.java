@@ -378,7 +378,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
 
     @Override
     public void whenSafe(Endpoint endpoint, Runnable task) {
-        if (hasStandby()) {
+        if (supportsFailover()) {
             barrier.await(() -> endpoint.onLoop(() -> whenForwarded(endpoint, task)));
         } else {
             task.run();
@@ -387,7 +387,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
 
     @Override
     public void whenLoopIsSafe(Endpoint endpoint, Runnable task) {
-        if (hasStandby()) {
+        if (supportsFailover()) {
             batcher(endpoint.loop()).barrier().await(() -> endpoint.onLoop(() -> whenForwarded(endpoint, task)));
         } else {
             task.run();

@@ -138,7 +138,7 @@ final class BareJidRouting {
      */
     private void storeOrBounce(BareJid account, Message unmarked, Envelope envelope) {
         Message message = hooks.stampedForStorage(unmarked, account, envelope);
-        if (services.undeliverable(message, account, envelope.source())) {
+        if (services.undeliverable(message, account, envelope.source(), envelope)) {
             meters.count(RouteOutcome.SERVED);
             carbons.received(account, hooks.hasArchive(account) ? unmarked : message, envelope, binding -> false);
         } else {

@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
@@ -25,6 +26,7 @@ import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.endpoint.order.StanzaPath;
 import org.trestle.xmpp.route.delivery.FailoverBuffer;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
 /** Predicts the path on which {@link Router} sends a stanza, and confirms that the stanzas on a path have arrived. */
 final class ClusterDeliveryPaths implements DeliveryPaths {
@@ -97,8 +99,9 @@ final class ClusterDeliveryPaths implements DeliveryPaths {
     private StanzaPath pathToAccounts(Stanza stanza, Jid to, Jid from, Priority sender) {
         if (stanza instanceof Message message) {
             MessageArchiver archiver = hooks.archiver();
-            return archiver != null && archiver.isArchivedByRecipient(message, from, sender)
-                    ? StanzaPath.ARCHIVED
+            return (archiver != null && archiver.isArchivedByRecipient(message, from, sender))
+                            || isForOfflineStorage(message, to)
+                    ? StanzaPath.STORED
                     : StanzaPath.DIRECT;
         }
         if (!(stanza instanceof Iq iq) || to instanceof FullJid) {
@@ -110,6 +113,27 @@ final class ClusterDeliveryPaths implements DeliveryPaths {
         }
         // Removing a contact cancels subscriptions, which the contact's node announces from the log.
         return iq.content().hasChild("query", ROSTER) ? StanzaPath.CHANGE : StanzaPath.BROADCAST;
+    }
+
+    /**
+     * Returns whether no session can receive the message now (RFC 6121 8.5.2.2.1). The recipient may become available at any
+     * moment, and then gets it from the log.
+     */
+    private boolean isForOfflineStorage(Message message, Jid to) {
+        boolean isStorable =
+                message.type() == Message.Type.CHAT || (message.type() == Message.Type.NORMAL && to instanceof BareJid);
+        if (!isStorable || !(to.bare() instanceof BareJid account)) {
+            return false;
+        }
+        List<Binding> sessions = cluster.directory().bindings(account.toString());
+        for (int i = 0; i < sessions.size(); i++) {
+            Binding session = sessions.get(i);
+            if (SessionAvailabilityCodec.priority(session) >= 0
+                    || session.resource().equals(to.resource())) {
+                return false;
+            }
+        }
+        return true;
     }
 
     @Override

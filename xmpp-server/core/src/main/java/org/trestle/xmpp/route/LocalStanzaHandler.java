@@ -7,6 +7,7 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 
 /**
  * Handles the stanzas that the server answers itself. The features implement this interface, and it is called on the
@@ -41,5 +42,5 @@ public interface LocalStanzaHandler {
      *
      * @return false if no feature accepted it, so that the sender gets an error
      */
-    boolean undeliverable(Message message, BareJid account, @Nullable StanzaSource sender);
+    boolean undeliverable(Message message, BareJid account, @Nullable StanzaSource sender, StanzaOrigin origin);
 }

@@ -30,4 +30,7 @@ public interface SessionReplication {
 
     /** Returns the heap that duplicate detection holds, in bytes. */
     long footprint();
+
+    /** Returns whether {@link #isNew} is known to have recorded this sequence number. */
+    boolean hasReceived(String sequenceId, int sequenceNumber);
 }

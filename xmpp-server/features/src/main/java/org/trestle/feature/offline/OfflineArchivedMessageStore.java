@@ -54,7 +54,12 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
 
     private OfflineMessage copyOf(Message message) {
         return new OfflineMessage(
-                message, context.services().timers().now(), false, OfflineFeature.isRestricted(context, message), true);
+                message,
+                context.services().timers().now(),
+                false,
+                OfflineFeature.isRestricted(context, message),
+                true,
+                null);
     }
 
     @Override

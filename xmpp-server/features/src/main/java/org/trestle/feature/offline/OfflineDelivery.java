@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -36,6 +37,7 @@ import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionAttribute;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
+import org.trestle.xmpp.session.SessionReplication;
 
 /**
  * Delivers an account's offline messages to one of its sessions. The session first records a claim in the replicated
@@ -374,10 +376,16 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
 
     /**
      * Delivers one offline message. Returns false if the session accepts no more stanzas. A message that cannot be
-     * decoded, or whose sender has been blocked since, is dropped silently.
+     * decoded, or whose sender has been blocked since, is dropped silently. So is one that its sender has
+     * resent to this session after a failover.
      */
     private boolean deliver(ClientSession session, @Nullable OfflineMessage kept) {
         if (kept == null || route.applyFilters(kept.message(), null) != null) {
+            return true;
+        }
+        StanzaOrigin origin = Objects.requireNonNullElse(kept.sequence(), StanzaOrigin.none());
+        SessionReplication replication = session.management().replication();
+        if (replication.hasReceived(origin.sequenceId(), origin.sequenceNumber())) {
             return true;
         }
         // The clients of an account with an archive start their next query at the last stanza ID that they have seen.
@@ -387,10 +395,12 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
                 : ArchiveIds.unstamped(kept.delivered(), account);
         // Mark the message as a copy, so that it is not rerouted if the session ends. Rerouting is unnecessary, because
         // the message stays in offline storage until the client has confirmed it.
-        boolean accepted =
-                session.deliver(message, null, true, null, StanzaOrigin.none()) == Endpoint.Delivery.ACCEPTED;
+        boolean accepted = session.deliver(message, null, true, null, origin) == Endpoint.Delivery.ACCEPTED;
         if (accepted) {
             delivered.increment();
+            if (origin.sequenceNumber() != 0) {
+                replication.isNew(origin.sequenceId(), origin.sequenceNumber());
+            }
         }
         return accepted;
     }

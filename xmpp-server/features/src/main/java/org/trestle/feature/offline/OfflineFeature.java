@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.AccessRule;
@@ -21,6 +22,7 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -79,7 +81,8 @@ public final class OfflineFeature implements Feature {
                 new OfflineStore(services.cluster().tables(), limits, services.accounts()::isTemporary, registry);
         OfflineDelivery delivery = new OfflineDelivery(context, store);
         context.disco("msgoffline", IqHandlerScope.SERVER);
-        context.undeliverable((message, account, sender) -> storeMessage(context, store, message, account, sender));
+        context.undeliverable(
+                (message, account, sender, origin) -> storeMessage(context, store, message, account, sender, origin));
         context.onAvailable(
                 "offline messages", AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE), delivery::available);
         context.route().beforeLogDelivery(delivery::beforeLogDelivery);
@@ -110,7 +113,8 @@ public final class OfflineFeature implements Feature {
             OfflineStore store,
             Message message,
             BareJid account,
-            @Nullable StanzaSource sender) {
+            @Nullable StanzaSource sender,
+            StanzaOrigin origin) {
         if (!context.services().accounts().exists(account.toString())) {
             return false;
         }
@@ -123,11 +127,22 @@ public final class OfflineFeature implements Feature {
         // A message that is already archived has a longer stanza ID than other messages. It arrives here if it was
         // delivered to a session that ended before the client received it.
         boolean archived = stanzaId != null && stanzaId.length() > UNARCHIVED_ID_CHARS;
+        if (sender instanceof Endpoint endpoint && endpoint.loop().inEventLoop()) {
+            // The sender's earlier archived messages and room messages must be in the log first.
+            context.services().delivery().commits().flush(endpoint.loop());
+        }
         CompletionStage<Tables.Outcome> kept = store.add(
                 account,
                 stanzaId == null ? generateId(context.services()) : stanzaId,
                 new OfflineMessage(
-                        message, context.services().timers().now(), dated, isRestricted(context, message), archived),
+                        message,
+                        context.services().timers().now(),
+                        dated,
+                        isRestricted(context, message),
+                        archived,
+                        context.services().cluster().level() >= Cluster.LEVEL_VERIFIED_DATA
+                                ? OfflineMessage.SenderSequence.of(origin)
+                                : null),
                 sender);
         if (kept == null) {
             return archived;

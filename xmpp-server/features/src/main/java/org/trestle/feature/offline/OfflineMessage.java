@@ -13,6 +13,8 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.xml.XmlWriter;
+import org.trestle.xmpp.endpoint.duplicate.LogPosition;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 
 /**
  * A stored offline message.
@@ -21,8 +23,30 @@ import org.trestle.protocol.xml.XmlWriter;
  * @param dated whether it already has a delay stamp, because it comes from the queue of a session that ended
  * @param restricted whether its sender may be anonymous or a guest, so that it is charged to a separate, smaller quota
  * @param archived whether the account's archive has the message too
+ * @param sequence identifies the message if its sender resends it after a failover, or null
  */
-record OfflineMessage(Message message, Instant since, boolean dated, boolean restricted, boolean archived) {
+record OfflineMessage(
+        Message message,
+        Instant since,
+        boolean dated,
+        boolean restricted,
+        boolean archived,
+        @Nullable SenderSequence sequence) {
+
+    /** The sequence number with which a message was routed. */
+    record SenderSequence(String sequenceId, int sequenceNumber) implements StanzaOrigin {
+        static @Nullable SenderSequence of(StanzaOrigin origin) {
+            return origin.sequenceNumber() == 0
+                    ? null
+                    : new SenderSequence(origin.sequenceId(), origin.sequenceNumber());
+        }
+
+        @Override
+        public LogPosition logPosition() {
+            return LogPosition.NONE;
+        }
+    }
+
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int CHAT = 1;
     private static final int DATED = 2;
@@ -37,12 +61,15 @@ record OfflineMessage(Message message, Instant since, boolean dated, boolean res
      */
     private static final int ARCHIVED = 8;
 
+    /** The flag of a row that has a {@link SenderSequence} before its payload. It requires feature level 6. */
+    private static final int SEQUENCED = 16;
+
     OfflineMessage(Message message, Instant since, boolean dated) {
         this(message, since, dated, false);
     }
 
     OfflineMessage(Message message, Instant since, boolean dated, boolean restricted) {
-        this(message, since, dated, restricted, false);
+        this(message, since, dated, restricted, false, null);
     }
 
     /**
@@ -53,18 +80,23 @@ record OfflineMessage(Message message, Instant since, boolean dated, boolean res
         return value.length > 1 && (value[1] & RESTRICTED) != 0;
     }
 
-    /** Encodes a flags byte, the time in milliseconds, the attributes to, from, id and language, and the payload. */
+    /** Encodes a flags byte, the time in milliseconds, the attributes to, from, id and language, any sequence, and the payload. */
     byte[] encode() {
         return FORMAT.write(out -> {
             out.writeByte((message.type() == Message.Type.CHAT ? CHAT : 0)
                     | (dated ? DATED : 0)
                     | (restricted ? RESTRICTED : 0)
-                    | (archived ? ARCHIVED : 0));
+                    | (archived ? ARCHIVED : 0)
+                    | (sequence == null ? 0 : SEQUENCED));
             out.writeLong(since.toEpochMilli());
             text(out, message.to());
             text(out, message.from());
             text(out, message.id());
             text(out, message.lang());
+            if (sequence != null) {
+                out.writeUTF(sequence.sequenceId());
+                out.writeInt(sequence.sequenceNumber());
+            }
             out.write(message.payload());
         });
     }
@@ -92,9 +124,12 @@ record OfflineMessage(Message message, Instant since, boolean dated, boolean res
         Message.Type type = (flags & CHAT) != 0 ? Message.Type.CHAT : Message.Type.NORMAL;
         Jid to = jid(text(in));
         Jid from = jid(text(in));
-        Message message = new Message(type, to, from, text(in), text(in), Payload.of(in.readAllBytes()));
+        String id = text(in);
+        String lang = text(in);
+        SenderSequence sequence = (flags & SEQUENCED) == 0 ? null : new SenderSequence(in.readUTF(), in.readInt());
+        Message message = new Message(type, to, from, id, lang, Payload.of(in.readAllBytes()));
         return new OfflineMessage(
-                message, since, (flags & DATED) != 0, (flags & RESTRICTED) != 0, (flags & ARCHIVED) != 0);
+                message, since, (flags & DATED) != 0, (flags & RESTRICTED) != 0, (flags & ARCHIVED) != 0, sequence);
     }
 
     private static @Nullable String text(DataInputStream in) throws IOException {

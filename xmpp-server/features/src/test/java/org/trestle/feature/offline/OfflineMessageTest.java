@@ -39,6 +39,19 @@ final class OfflineMessageTest {
     }
 
     @Test
+    void aSequencePrecedesThePayload() {
+        is(
+                "0110000000010203040500000003614062000000066340642fc3a9ffffffffffffffff000173000000073c782f3e",
+                new OfflineMessage(
+                        message(Message.Type.NORMAL, null, null),
+                        THEN,
+                        false,
+                        false,
+                        false,
+                        new OfflineMessage.SenderSequence("s", 7)));
+    }
+
+    @Test
     void newerOrCorruptRowsAreNotDecoded() {
         for (String unreadable : new String[] {"", "01", "0103", "02030000000102030405", "01030000000102030405"}) {
             assertNull(read(unreadable), unreadable);

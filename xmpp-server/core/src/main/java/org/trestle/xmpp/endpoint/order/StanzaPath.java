@@ -15,8 +15,8 @@ public enum StanzaPath {
     FORWARDED(Via.BUS, Audience.ANYBODY, Overlap.PIPELINED),
     /** A change that this node announces after committing it, such as broadcast presence or a published item. */
     BROADCAST(Via.BUS, Audience.ANYBODY, Overlap.EXCLUSIVE),
-    /** A message that the recipient's node delivers when it applies the message to the archive. */
-    ARCHIVED(Via.LOG, Audience.ADDRESSEE, Overlap.PIPELINED),
+    /** A message that the recipient's node delivers when it applies it to the archive or to offline storage. */
+    STORED(Via.LOG, Audience.ADDRESSEE, Overlap.PIPELINED),
     /** A message to all occupants of a room. */
     ROOM_MESSAGE(Via.LOG, Audience.ANYBODY, Overlap.PIPELINED),
     /** A change that each node announces when it applies it, such as room presence or a new subject. */

@@ -121,7 +121,11 @@ public final class StanzaDispatcher {
         if (now != null && !hasMoved) {
             failoverBuffer.releaseEarlier(now); // The session may have arrived here just now.
         }
-        if (here == null || hasMoved || !deliverLocally(here, recipient, envelope)) {
+        // An ended session stays registered for a while too. If the stanza were rerouted from that session's event
+        // loop,
+        // the sender's next stanza could reach the new session first.
+        boolean hasEnded = here instanceof ClientSession && here.isClosed();
+        if (here == null || hasMoved || hasEnded || !deliverLocally(here, recipient, envelope)) {
             handleMiss(endpoint == null ? "" : endpoint, here, recipient, envelope);
         }
     }

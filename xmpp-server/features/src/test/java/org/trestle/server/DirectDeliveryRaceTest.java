@@ -1,0 +1,189 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.route.bus.FrameType;
+
+/** Tests the order and the uniqueness of unarchived messages while their sender moves or their recipient logs in. */
+final class DirectDeliveryRaceTest extends ArchiveFixture {
+    private static final String RESOURCE = BOB + "/b";
+
+    private static void send(Peer from, String to, String body) {
+        chat(from, to, "<body>" + body + "</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
+    }
+
+    /** Replaces Bob's session with one that has not sent its initial presence. */
+    private Peer bobLogsInAgain() throws Exception {
+        bobLeaves();
+        Peer next = cluster.node(1).client("bob", "b");
+        cluster.settleAll();
+        return next;
+    }
+
+    /** Stores a message offline on a node that fails before it can acknowledge it, and returns Alice's next connection. */
+    private Peer aliceMovesAfterStoring(String body) throws Exception {
+        String id = enabled(alice);
+        cluster.settle();
+        cluster.node(0).dropsFrames = FrameType::isReplication;
+        send(alice, RESOURCE, body);
+        cluster.settleAll();
+        assertEquals(1, cluster.node(1).tables.rows(OFFLINE).size());
+        loseNode(0);
+        return resumed(alice, 2, id, 0, 0);
+    }
+
+    @Test
+    void aNodeWithoutAStandbyDoesNotAcknowledgeABufferedStanza() throws Exception {
+        enabled(alice);
+        String id = enabled(bob);
+        loseNode(1);
+        await(cluster.node(2).standbys.setAcceptsReplicas(false));
+        cluster.settleAll();
+        assertFalse(alice.endpoint().context().replication().hasStandby());
+
+        send(alice, RESOURCE, "buffered");
+        CompletableFuture<Integer> acknowledged = alice.safe();
+        cluster.settleAll();
+        assertFalse(acknowledged.isDone());
+
+        resumed(bob, 2, id, 0, 0).expectMessage("buffered");
+        assertEquals(1, await(acknowledged));
+    }
+
+    @Test
+    void aDirectMessageWaitsForAnOfflineMessageFromANodeThatIsBehindTheLog() throws Exception {
+        Peer next = bobLogsInAgain();
+        cluster.log().lag(cluster.node(0).id, true);
+        next.available(0);
+        cluster.log().stall(cluster.node(0).id);
+
+        send(alice, BOB, "stored");
+        send(alice, RESOURCE, "direct");
+        cluster.settleAll();
+        assertNull(next.next());
+
+        cluster.log().release(cluster.node(0).id);
+        cluster.log().lag(cluster.node(0).id, false);
+        next.expectMessage("stored");
+        next.expectMessage("direct");
+    }
+
+    @Test
+    void anOfflineMessageWaitsForADirectMessageInFlight() throws Exception {
+        Peer next = bobLogsInAgain();
+        cluster.node(1).jammed(true);
+        send(alice, RESOURCE, "direct");
+        send(alice, BOB, "stored");
+        cluster.settleAll();
+        next.available(0);
+        cluster.settleAll();
+
+        cluster.node(1).jammed(false);
+        next.expectMessage("direct");
+        next.expectMessage("stored");
+    }
+
+    @Test
+    void anOfflineMessageDoesNotOvertakeABatchOfArchivedMessages() throws Exception {
+        bobLeaves();
+        alice.chat(bob.jid, "first");
+        cluster.settleAll();
+        alice.on(
+                () -> { // The event loop handles these messages before it submits the batch.
+                    alice.chat(bob.jid, "archived").chat(bob.jid, "batched");
+                    send(alice, BOB, "stored");
+                    return true;
+                });
+        cluster.settleAll();
+
+        Peer next = cluster.node(1).client("bob", "b").available(0);
+        for (String body : List.of("first", "archived", "batched", "stored")) {
+            next.expectMessage(body);
+        }
+    }
+
+    @Test
+    void aMessageForAReplacedSessionDoesNotWaitForItsEventLoop() throws Exception {
+        TestCluster.Node node = cluster.node(1);
+        node.barriersBlocked = true; // The session stays registered until it has handled its second message.
+        send(bob, ALICE, "direct");
+        bob.chat(alice.jid, "archived");
+        cluster.settle();
+        node.jammed(true);
+        send(alice, BOB, "1");
+        send(alice, RESOURCE, "2");
+        cluster.settle();
+        Peer next = node.client("bob", "b");
+        while (next.endpoint().loop().equals(bob.endpoint().loop())) {
+            next = node.client("bob", "b");
+        }
+        next.available(0);
+        cluster.settle();
+
+        CompletableFuture<Void> busy = new CompletableFuture<>();
+        bob.endpoint().loop().execute(busy::join);
+        try {
+            node.jammed(false);
+            next.expectMessage("1");
+            next.expectMessage("2");
+        } finally {
+            busy.complete(null);
+        }
+    }
+
+    @Test
+    void aResentMessageIsDroppedAfterItsOfflineCopy() throws Exception {
+        bobLeaves();
+        Peer moved = aliceMovesAfterStoring("once");
+        Peer next = cluster.node(1).client("bob", "b").available(0);
+        next.expectMessage("once");
+
+        send(moved, RESOURCE, "once");
+        send(moved, RESOURCE, "next");
+        next.expectMessage("next");
+    }
+
+    @Test
+    void aResentMessageIsDroppedAfterItsOfflineCopyAndAFailoverOfItsRecipient() throws Exception {
+        bobLeaves();
+        Peer moved = aliceMovesAfterStoring("once");
+        Peer next = cluster.node(1).client("bob", "b");
+        String id = enabled(next);
+        next.available(0).expectMessage("once");
+        await(next.safe());
+        loseNode(1);
+        Peer resumed = resumed(next, 2, id, 2, 1);
+
+        send(moved, RESOURCE, "once");
+        send(moved, RESOURCE, "next");
+        resumed.expectMessage("next");
+    }
+
+    @Test
+    void anOfflineCopyIsDroppedAfterTheResentMessage() throws Exception {
+        bobLeaves();
+        Peer moved = aliceMovesAfterStoring("once");
+        Peer next = cluster.node(1).client("bob", "b");
+        send(moved, RESOURCE, "once");
+        next.expectMessage("once");
+
+        next.available(0).expectNothing();
+    }
+
+    @Test
+    void anOfflineMessageIsDeliveredAfterManyLaterMessagesOfItsSender() throws Exception {
+        Peer next = bobLogsInAgain();
+        send(alice, BOB, "stored");
+        for (int i = 0; i < 2 * Long.SIZE; i++) {
+            send(alice, RESOURCE, "direct");
+            next.expectMessage("direct");
+        }
+
+        next.available(0).expectMessage("stored");
+    }
+}
