@@ -63,13 +63,25 @@ public final class PendingCommits {
 
     /** Runs {@code task} when all commits that are pending now have succeeded or failed. */
     public void whenSettled(Runnable task) {
-        Entry last = entries.peekLast();
-        if (last == null) {
+        after(entries.peekLast(), task);
+    }
+
+    /** Runs {@code task} when the oldest pending commit has succeeded or failed. */
+    public void whenOldestSettled(Runnable task) {
+        after(entries.peekFirst(), task);
+    }
+
+    public boolean isEmpty() {
+        return entries.isEmpty();
+    }
+
+    private static void after(@Nullable Entry entry, Runnable task) {
+        if (entry == null) {
             task.run();
             return;
         }
-        Runnable before = last.callback;
-        last.callback = before == null
+        Runnable before = entry.callback;
+        entry.callback = before == null
                 ? task
                 : () -> {
                     before.run();

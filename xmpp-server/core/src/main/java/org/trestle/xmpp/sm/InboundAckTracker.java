@@ -43,6 +43,9 @@ public final class InboundAckTracker implements HandledStanzaCounter {
 
     /** The session whose stanzas are tracked. As an executor, it runs tasks on the session's event loop. */
     interface Host extends Executor {
+        /** Queues a task behind those that the event loop has now. */
+        void executeLater(Runnable task);
+
         long nanos();
 
         /** Returns whether the session's changes are being replicated, or will be as soon as there is a standby. */
@@ -123,7 +126,7 @@ public final class InboundAckTracker implements HandledStanzaCounter {
 
     @Override
     public void deferAckUntil(CompletionStage<?> written) {
-        pendingCommits.add(sequenceNumber(), written, host);
+        pendingCommits.add(received + 1, written, host);
     }
 
     @Override
@@ -223,11 +226,24 @@ public final class InboundAckTracker implements HandledStanzaCounter {
             return;
         }
         barrierInProgress = true;
-        int count = received - uncounted;
+        if (pendingCommits.isEmpty()) {
+            startRound();
+        } else {
+            // Waiting for all commits would keep a long backlog unacknowledged, and a client that reconnects meanwhile
+            // would resend all of it every time. The extra task lets the rest of a batch of commits join the round.
+            pendingCommits.whenOldestSettled(() -> host.executeLater(this::startRound));
+        }
+    }
+
+    private void startRound() {
+        int count = handled();
         int replicatedCount = delivered;
         Runnable completion = () -> completeRound(count, replicatedCount);
-        pendingCommits.whenSettled(
-                mayUseOtherLoops ? () -> host.afterBarrier(completion) : () -> host.afterLoopBarrier(completion));
+        if (mayUseOtherLoops) {
+            host.afterBarrier(completion);
+        } else {
+            host.afterLoopBarrier(completion);
+        }
     }
 
     private void completeRound(int count, int replicatedCount) {

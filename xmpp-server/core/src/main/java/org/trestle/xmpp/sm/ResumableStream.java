@@ -536,6 +536,11 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     }
 
     @Override
+    public void executeLater(Runnable task) {
+        session.runLater(task);
+    }
+
+    @Override
     public long nanos() {
         return context.nanos();
     }

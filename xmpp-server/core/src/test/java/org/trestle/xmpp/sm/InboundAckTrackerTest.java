@@ -34,6 +34,11 @@ final class InboundAckTrackerTest {
         }
 
         @Override
+        public void executeLater(Runnable task) {
+            task.run();
+        }
+
+        @Override
         public long nanos() {
             return nanos;
         }
@@ -253,5 +258,24 @@ final class InboundAckTrackerTest {
         assertFalse(tracker.hasRecentlyMigrated());
         tracker.restartResendWindow();
         assertTrue(tracker.hasRecentlyMigrated());
+    }
+
+    @Test
+    void aBacklogIsAcknowledgedAsItsCommitsFinish() {
+        CompletableFuture<Void> first = new CompletableFuture<>();
+        CompletableFuture<Void> second = new CompletableFuture<>();
+        receive(1);
+        for (CompletableFuture<Void> commit : List.of(first, second, new CompletableFuture<Void>())) {
+            tracker.deferAckUntil(commit);
+            receive(1);
+        }
+        completeAllBarriers();
+
+        first.complete(null);
+        completeAllBarriers();
+        assertEquals(2, tracker.delivered());
+        second.complete(null);
+        completeAllBarriers();
+        assertEquals(3, tracker.delivered());
     }
 }
