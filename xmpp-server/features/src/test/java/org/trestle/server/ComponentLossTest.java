@@ -10,6 +10,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -99,8 +101,39 @@ final class ComponentLossTest {
         assertFalse(acknowledged.isDone());
 
         expect(cluster.node(1).component("cb1"), 1, 1);
-        pass(1);
+        pass(2);
         assertEquals(1, ArchiveFixture.await(acknowledged));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void aStanzaForAConnectionThatIsClosingIsNotAcknowledged(int node) throws Exception {
+        alice.enable(true, 0);
+        Peer standby = cluster.node(1).component("cb1");
+        Peer active = cluster.node(node).component("cb1");
+        write(alice, 1, 1);
+        expect(active, 1, 1);
+        pass(2);
+        cluster.log().stall(cluster.node(node).id); // The connection stays in the directory.
+        active.breakConnection();
+        write(alice, 2, 2);
+        CompletableFuture<Integer> acknowledged = alice.safe();
+        pass(1);
+        assertFalse(acknowledged.isDone());
+
+        cluster.log().release(cluster.node(node).id);
+        expect(standby, 2, 2);
+        pass(2);
+        assertEquals(2, ArchiveFixture.await(acknowledged));
+    }
+
+    @Test
+    void aBridgeThatDoesNotReadDelaysAcknowledgementsOnlyForSomeSeconds() throws Exception {
+        alice.enable(true, 0);
+        cluster.node(0).component("cb1").blockWrites();
+        write(alice, 1, 1);
+        pass(8);
+        assertEquals(1, ArchiveFixture.await(alice.safe()));
     }
 
     /** The bridge notices the failure first, and reconnects before the node is declared lost. */

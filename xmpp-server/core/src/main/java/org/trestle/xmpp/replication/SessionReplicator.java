@@ -379,7 +379,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     @Override
     public void whenSafe(Endpoint endpoint, Runnable task) {
         if (supportsFailover()) {
-            barrier.await(() -> endpoint.onLoop(() -> whenForwarded(endpoint, task)));
+            await(barrier, endpoint, endpoint.sequenceNumber(), task);
         } else {
             task.run();
         }
@@ -388,22 +388,27 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     @Override
     public void whenLoopIsSafe(Endpoint endpoint, Runnable task) {
         if (supportsFailover()) {
-            batcher(endpoint.loop()).barrier().await(() -> endpoint.onLoop(() -> whenForwarded(endpoint, task)));
+            await(batcher(endpoint.loop()).barrier(), endpoint, endpoint.sequenceNumber(), task);
         } else {
             task.run();
         }
+    }
+
+    private void await(ReplicationBarrier frames, Endpoint endpoint, int upToNumber, Runnable task) {
+        frames.await(() -> endpoint.onLoop(() -> whenForwarded(endpoint, upToNumber, task)));
     }
 
     /**
      * Also waits for the endpoint's stanzas that are buffered for a recipient's failover. They exist only on this node, so
      * their sender must resend them if it continues on another node. Otherwise its later stanzas would overtake them.
      */
-    private void whenForwarded(Endpoint endpoint, Runnable task) {
-        CompletionStage<?> forwarded = endpoint.isResumable() ? router.awaitForwarded(endpoint.sequenceId()) : null;
+    private void whenForwarded(Endpoint endpoint, int upToNumber, Runnable task) {
+        CompletionStage<?> forwarded =
+                endpoint.isResumable() ? router.awaitForwarded(endpoint.sequenceId(), upToNumber) : null;
         if (forwarded == null) {
             task.run();
         } else {
-            forwarded.thenRun(() -> endpoint.onLoop(() -> whenSafe(endpoint, task)));
+            forwarded.thenRun(() -> await(barrier, endpoint, upToNumber, task));
         }
     }
 

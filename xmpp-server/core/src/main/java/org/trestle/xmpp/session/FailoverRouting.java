@@ -25,9 +25,11 @@ public interface FailoverRouting {
     /**
      * Returns a stage that completes when the stanzas that this node buffers for a failover, and that have this sequence
      * ID, have reached their recipients' nodes. Returns null if there are none. Copies do not count. Thread-safe.
+     *
+     * @param upToNumber stanzas up to this sequence number count too while a component's node has not confirmed them
      */
     @Nullable
-    CompletionStage<?> awaitForwarded(String sequenceId);
+    CompletionStage<?> awaitForwarded(String sequenceId, int upToNumber);
 
     /** Returns the sessions for whose failover this node buffers stanzas. Thread-safe. */
     List<Binding> bufferedRecipients();

@@ -3,8 +3,10 @@ package org.trestle.xmpp.route.component;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -27,7 +29,7 @@ final class ClosingConnectionBuffer {
      * The maximum time for which stanzas are held back while a component connection closes. They are normally routed as
      * soon as the connection has been removed from the directory, but that removal needs a quorum.
      */
-    private static final int TIMEOUT_SECONDS = 5;
+    static final int TIMEOUT_SECONDS = 5;
 
     /** The limit per event loop and component. Further stanzas are bounced. */
     private static final long MAX_HELD_BYTES = 32 << 20;
@@ -63,6 +65,7 @@ final class ClosingConnectionBuffer {
     private static final class HeldStanzas {
         final Map<Stage, List<Envelope>> byStage = new EnumMap<>(Stage.class);
         final List<RoutingCharge> charges = new ArrayList<>();
+        final Set<String> sequenceIds = new HashSet<>();
         long bytes;
         boolean released;
     }
@@ -136,10 +139,23 @@ final class ClosingConnectionBuffer {
         if (charge != null) {
             held.bytes += charge.bytes();
             held.charges.add(charge);
+            held.sequenceIds.add(envelope.sequenceId());
             held.byStage.computeIfAbsent(stage, first -> new ArrayList<>()).add(envelope);
         } else {
             bounces.bounce(envelope.asSent(), StanzaBouncer.QUEUE_FULL);
         }
+    }
+
+    /** Returns whether this event loop holds back a stanza of the sender. */
+    boolean holds(String sequenceId) {
+        for (Closing closing : byDomain.values()) {
+            EventExecutor here = currentLoop.get();
+            HeldStanzas held = here.inEventLoop() ? closing.bySenderLoop.get(here) : null;
+            if (held != null && !held.released && held.sequenceIds.contains(sequenceId)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private @Nullable HeldStanzas heldOnThisLoop(String domain, Closing closing) {

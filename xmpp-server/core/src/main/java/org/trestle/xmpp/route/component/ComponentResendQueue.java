@@ -71,6 +71,9 @@ final class ComponentResendQueue {
 
         int secondsWithoutReceipt;
 
+        /** For how long the queue has had stanzas, but no new receipt. */
+        int stalledSeconds;
+
         ConnectionQueue(long id, EventExecutor loop, ComponentConnectionEntry to) {
             this.id = id;
             this.loop = loop;
@@ -80,6 +83,7 @@ final class ComponentResendQueue {
         boolean isSettled() {
             for (int lastQueueNumber = written; settled - lastQueueNumber < 0; settled++) {
                 unconfirmed.remove();
+                stalledSeconds = 0;
                 release(charges.remove());
             }
             return unconfirmed.isEmpty();
@@ -200,14 +204,21 @@ final class ComponentResendQueue {
         return Outcome.SENT;
     }
 
-    /** Returns whether this event loop keeps a stanza of the sender for a connection that is gone. */
-    boolean mayResend(String sequenceId) {
+    /**
+     * Returns whether this event loop keeps a stanza of the sender for a connection that is gone or, up to a sequence
+     * number, for one that may be closing. A component that merely does not read must not keep the sender from
+     * being acknowledged for long.
+     */
+    boolean mayResend(String sequenceId, int upToNumber) {
         for (ConnectionQueue queue : queues.values()) {
-            if (queue.loop.inEventLoop()
-                    && !queue.isSettled()
-                    && !isAttached(queue)
+            if (!queue.loop.inEventLoop() || queue.isSettled()) {
+                continue;
+            }
+            boolean isGone = !isAttached(queue);
+            if ((isGone || queue.stalledSeconds <= ClosingConnectionBuffer.TIMEOUT_SECONDS)
                     && queue.unconfirmed.stream()
-                            .anyMatch(each -> each.sequenceId().equals(sequenceId))) {
+                            .anyMatch(each -> each.sequenceId().equals(sequenceId)
+                                    && (isGone || each.sequenceNumber() - upToNumber <= 0))) {
                 return true;
             }
         }
@@ -312,8 +323,8 @@ final class ComponentResendQueue {
      * next stanza is sent.
      */
     private void releaseConfirmed(ConnectionQueue queue) {
-        if (queues.containsKey(queue.id)) {
-            queue.isSettled();
+        if (queues.containsKey(queue.id) && !queue.isSettled()) {
+            queue.stalledSeconds++;
         }
     }
 

@@ -104,11 +104,13 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
     }
 
     /**
-     * Returns a stage that completes when the caller should ask again, or null if no stanza of the sender waits on this
-     * node for a component's next connection. Must be called on the sender's event loop.
+     * Returns a stage that completes when the caller should ask again, or null if no stanza of the sender may have to go
+     * from this node to a component's next connection. Must be called on the sender's event loop.
      */
-    public @Nullable CompletionStage<?> awaitForwarded(String sequenceId) {
-        if (!reconnectBuffer.holds(sequenceId) && !resendQueue.mayResend(sequenceId)) {
+    public @Nullable CompletionStage<?> awaitForwarded(String sequenceId, int upToNumber) {
+        if (!reconnectBuffer.holds(sequenceId)
+                && !closingConnections.holds(sequenceId)
+                && !resendQueue.mayResend(sequenceId, upToNumber)) {
             return null;
         }
         CompletableFuture<Void> later = new CompletableFuture<>();

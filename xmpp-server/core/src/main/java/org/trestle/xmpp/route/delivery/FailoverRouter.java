@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
@@ -29,7 +29,7 @@ public final class FailoverRouter implements FailoverRouting {
     private final StanzaDispatcher.Rerouter rerouter;
     private final RouteMeters meters;
     private final ToIntFunction<String> lastCommitted;
-    private final Function<String, @Nullable CompletionStage<?>> forComponents;
+    private final BiFunction<String, Integer, @Nullable CompletionStage<?>> forComponents;
 
     /** @param forComponents like {@link #awaitForwarded}, for the stanzas that wait for a component */
     public FailoverRouter(
@@ -40,7 +40,7 @@ public final class FailoverRouter implements FailoverRouting {
             StanzaDispatcher.Rerouter rerouter,
             RouteMeters meters,
             ToIntFunction<String> lastCommitted,
-            Function<String, @Nullable CompletionStage<?>> forComponents) {
+            BiFunction<String, Integer, @Nullable CompletionStage<?>> forComponents) {
         this.forComponents = forComponents;
         this.failoverBuffer = failoverBuffer;
         this.presenceTracker = presenceTracker;
@@ -62,9 +62,9 @@ public final class FailoverRouter implements FailoverRouting {
     }
 
     @Override
-    public @Nullable CompletionStage<?> awaitForwarded(String sequenceId) {
+    public @Nullable CompletionStage<?> awaitForwarded(String sequenceId, int upToNumber) {
         CompletionStage<?> forwarded = failoverBuffer.awaitForwarded(sequenceId);
-        return forwarded == null ? forComponents.apply(sequenceId) : forwarded;
+        return forwarded == null ? forComponents.apply(sequenceId, upToNumber) : forwarded;
     }
 
     @Override
