@@ -79,6 +79,12 @@ public interface Cluster {
         return serving();
     }
 
+    /**
+     * Sets whether this node takes its sessions back when it recovers from fencing, which is the default. Otherwise its
+     * standby gets them. A node that is about to stop must not take them back, because they would end with it.
+     */
+    default void keepSessionsAfterFencing(boolean keep) {}
+
     /** Returns whether this node has given up its clients because its disk has stalled. Does not block. */
     default boolean isWithdrawn() {
         return false;

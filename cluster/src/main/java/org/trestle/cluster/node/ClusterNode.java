@@ -280,6 +280,11 @@ public final class ClusterNode implements Cluster, Membership {
     }
 
     @Override
+    public void keepSessionsAfterFencing(boolean keep) {
+        host.keepSessionsAfterFencing(keep);
+    }
+
+    @Override
     public boolean isWithdrawn() {
         return host.isWithdrawn();
     }

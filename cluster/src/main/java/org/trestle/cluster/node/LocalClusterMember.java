@@ -358,6 +358,10 @@ final class LocalClusterMember {
         return clock == null ? announcer.rejection() : clock;
     }
 
+    void keepSessionsAfterFencing(boolean keep) {
+        announcer.keepSessions(keep);
+    }
+
     LeaderTracker leaders() {
         return leaders;
     }

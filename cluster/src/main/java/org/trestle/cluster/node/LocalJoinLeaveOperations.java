@@ -149,6 +149,13 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
         return now != null && now.liveness().isWithdrawn();
     }
 
+    void keepSessionsAfterFencing(boolean keep) {
+        LocalClusterMember now = currentMember;
+        if (now != null) {
+            now.keepSessionsAfterFencing(keep);
+        }
+    }
+
     /** Passes the condition of this node's disk to the current member. Runs on the control event loop. */
     void diskCondition(DiskCondition condition, Path directory) {
         LocalClusterMember now = currentMember;

@@ -35,6 +35,7 @@ final class NodeUpAnnouncer implements LivenessCommands {
      */
     private volatile boolean hasAnnounced;
 
+    private volatile boolean keepsSessions = true;
     private volatile String rejection = "";
 
     /**
@@ -82,9 +83,14 @@ final class NodeUpAnnouncer implements LivenessCommands {
     }
 
     private CompletionStage<MemberCommandSubmitter.Result> beginEpoch() {
-        return hasAnnounced && level.getAsInt() >= Cluster.LEVEL_STORE_AND_QUOTAS
+        return hasAnnounced && keepsSessions && level.getAsInt() >= Cluster.LEVEL_STORE_AND_QUOTAS
                 ? nodes.recovered(self)
                 : nodes.up(self);
+    }
+
+    /** See {@link Cluster#keepSessionsAfterFencing}. */
+    void keepSessions(boolean keep) {
+        keepsSessions = keep;
     }
 
     @Override

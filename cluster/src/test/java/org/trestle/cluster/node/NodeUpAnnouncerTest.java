@@ -9,8 +9,9 @@ import org.trestle.cluster.sim.LocalNode;
 final class NodeUpAnnouncerTest {
     /** The node has no standby, so its session survives a new epoch only if the node keeps it itself. */
     @ParameterizedTest
-    @CsvSource({"5, false, 1", "5, true, 0", "4, false, 0"})
-    void onlyTheSameProcessKeepsItsSessionsAndOnlyFromLevelFive(int level, boolean restarts, int kept) {
+    @CsvSource({"5, false, false, 1", "5, true, false, 0", "5, false, true, 0", "4, false, false, 0"})
+    void onlyAProcessThatKeepsRunningKeepsItsSessionsAndOnlyFromLevelFive(
+            int level, boolean restarts, boolean stops, int kept) {
         LocalNode node = new LocalNode();
         NodeUpAnnouncer announcer = announcer(node, level);
         announcer.announce().toCompletableFuture().join();
@@ -19,6 +20,7 @@ final class NodeUpAnnouncerTest {
                 .toCompletableFuture()
                 .join();
 
+        announcer.keepSessions(!stops);
         (restarts ? announcer(node, level) : announcer)
                 .announce()
                 .toCompletableFuture()

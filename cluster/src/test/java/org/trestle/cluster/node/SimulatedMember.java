@@ -92,6 +92,7 @@ public final class SimulatedMember implements Cluster {
     private final ClusterSessionDirectory directory;
     private final StandbySelector standbys;
     private final OrderedLog log;
+    private final NodeUpAnnouncer announcer;
     private final Liveness liveness;
     private final DiskStallHandler diskStalls;
     private final PeerTransportNodeBus bus;
@@ -127,7 +128,7 @@ public final class SimulatedMember implements Cluster {
             log.onChange(status -> passLeadershipOn());
         }
         RaftMemberEpochView members = new RaftMemberEpochView(self(), log, state);
-        NodeUpAnnouncer announcer = new NodeUpAnnouncer(
+        announcer = new NodeUpAnnouncer(
                 new MemberCommandSubmitter(this::log), tables, this::memberRows, state::level, environment.record);
         liveness = Liveness.start(
                 transport.control(),
@@ -309,6 +310,11 @@ public final class SimulatedMember implements Cluster {
     @Override
     public boolean hasValidLease() {
         return liveness.serving();
+    }
+
+    @Override
+    public void keepSessionsAfterFencing(boolean keep) {
+        announcer.keepSessions(keep);
     }
 
     @Override

@@ -100,6 +100,7 @@ final class StreamDrainer {
         this.sessions = sessions;
         this.handover = handover;
         this.replicator = replicator;
+        cluster.keepSessionsAfterFencing(true); // An earlier server of this process may have shut down.
     }
 
     boolean acceptsClients() {
@@ -145,6 +146,7 @@ final class StreamDrainer {
             if (done == null) {
                 done = new CompletableFuture<>();
                 shutdown = done;
+                cluster.keepSessionsAfterFencing(false);
                 shutdownDeadline = timers.nanos() + SHUTDOWN_TIMEOUT.toNanos();
                 restart();
             }
@@ -263,7 +265,7 @@ final class StreamDrainer {
     }
 
     private boolean isShutdownReady() {
-        if (!cluster.serving() || !handover.isPossible()) {
+        if (!cluster.serving()) {
             return true;
         }
         int left = handover.orphanedCount()
@@ -272,7 +274,7 @@ final class StreamDrainer {
             LOG.warn("the handover did not finish within {} s; sessions left: {}", SHUTDOWN_TIMEOUT.toSeconds(), left);
             return true;
         }
-        return !handover.isInProgress() && (left == 0 || handover.isRefusedByAll());
+        return !handover.isInProgress() && (left == 0 || !handover.isPossible() || handover.isRefusedByAll());
     }
 
     private int count(Predicate<ClientSession> filter) {

@@ -361,4 +361,28 @@ final class HandoverTest extends ReplicatedClusterFixture {
 
         resumed(alice, 1, id, 0, 0).expectMessage("queued");
     }
+
+    @Test
+    void aShutdownWithoutAStandbyStillWaitsForASessionThatIsMovingToTheNode() throws Exception {
+        String id = enabled(alice);
+        TestCluster.Node stopping = cluster.node(2);
+        cluster.log().stall(stopping.id);
+        alice.resuming(stopping, new Peer(cluster.loop(), BareJid.of("alice@" + TestCluster.DOMAIN)), id, 0);
+        until(() -> cluster.log().held(stopping.id) == 1);
+        evacuation(0).drainNode(StreamDrainerTest.OTHERS);
+        evacuation(1).drainNode(StreamDrainerTest.OTHERS);
+        cluster.settle();
+
+        CompletableFuture<Void> done = evacuation(2).handOverForShutdown().toCompletableFuture();
+        assertFalse(done.isDone());
+        cluster.log().release(stopping.id);
+        until(done::isDone);
+    }
+
+    @Test
+    void aStoppingNodeDoesNotTakeItsSessionsBackAfterFencing() throws Exception {
+        assertTrue(cluster.node(0).keepsSessions);
+        shutDown(0);
+        assertFalse(cluster.node(0).keepsSessions);
+    }
 }

@@ -265,6 +265,7 @@ final class TestCluster implements AutoCloseable {
         volatile boolean serving = true;
         volatile boolean leads;
         volatile boolean withdrawn;
+        volatile boolean keepsSessions;
         /** How often this node has sent an RPC or registered an RPC handler. */
         final AtomicInteger questions = new AtomicInteger();
 
@@ -438,6 +439,11 @@ final class TestCluster implements AutoCloseable {
                     .toList();
             return new ClusterStatus(
                     id, true, leads ? NodeRole.LEADER : NodeRole.FOLLOWER, 1, id, null, null, 0, peers);
+        }
+
+        @Override
+        public void keepSessionsAfterFencing(boolean keep) {
+            keepsSessions = keep;
         }
 
         @Override
