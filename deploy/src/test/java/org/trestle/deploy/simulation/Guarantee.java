@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
@@ -38,6 +39,7 @@ final class Guarantee {
     private final List<HistoryEvent> events;
     private final List<SimCluster.Move> moves;
     private final List<SimCluster.Suspension> suspensions;
+    private final List<String> nodes;
     private final LinkObserver links;
     private final List<Faults.Outage> outages;
     private final boolean haveCommitsTimedOut;
@@ -50,6 +52,7 @@ final class Guarantee {
         this.events = events;
         this.moves = cluster.moves();
         this.suspensions = cluster.suspensions();
+        this.nodes = cluster.nodes().stream().map(Object::toString).toList();
         this.links = cluster.links();
         this.outages = outages;
         events.stream()
@@ -116,7 +119,11 @@ final class Guarantee {
             }
             return hasInterruptedMove(client)
                     ? "interrupted move"
-                    : suffersDoubleFailure(client) || hasLostStandbyWhileWaiting(client, 0) ? "double failure" : null;
+                    : suffersDoubleFailure(client)
+                                    || hasStoppedAsLastNode(client)
+                                    || hasLostStandbyWhileWaiting(client, 0)
+                            ? "double failure"
+                            : null;
         }
         String sender = send.actor();
         String recipient = send.argument(0);
@@ -167,6 +174,10 @@ final class Guarantee {
         if (isDuplicate
                 && last.type() == EventType.HEARS
                 && isDeliveredWithoutStandby(finding.events().get(0))) {
+            return "double failure";
+        }
+        if (finding.reason().contains("in another order than the archive")
+                && isRepeatedAfterDoubleFailure(finding.events())) {
             return "double failure";
         }
         if (isLoss && hasLostStandbyWhileWaiting(recipient, send.micros())) {
@@ -252,6 +263,16 @@ final class Guarantee {
                                 && own.overlaps(delivery.micros(), other.toMicros())));
     }
 
+    /** Returns whether an occupant has received a room message twice, and the first time without a standby. */
+    private boolean isRepeatedAfterDoubleFailure(List<HistoryEvent> involved) {
+        return involved.stream()
+                .filter(again -> again.type() == EventType.HEARS)
+                .anyMatch(again -> all(again.actor(), EventType.HEARS)
+                        .anyMatch(first -> first.line() < again.line()
+                                && first.argument(2).equals(again.argument(2))
+                                && isDeliveredWithoutStandby(first)));
+    }
+
     /** Returns whether a node may have received the stanza, but failed before it could replicate it. */
     private boolean isJustBeforeAFailure(HistoryEvent send) {
         return outages.stream()
@@ -262,11 +283,31 @@ final class Guarantee {
 
     /** Returns whether the node that kept a sent message for its recipient has failed since. */
     private boolean hasSendersNodeFailed(HistoryEvent send) {
-        Set<String> nodes =
-                send.actor().equals(Workload.REMOTE_USER) ? links.receiversOf(send.argument(1)) : Set.of(send.node());
+        Set<String> keepers = send.actor().equals(Workload.REMOTE_USER)
+                ? links.receiversOf(send.argument(1))
+                : nodesThatReceived(send);
         return outages.stream()
                 .anyMatch(outage ->
-                        outage.isFailure() && nodes.contains(outage.node()) && outage.toMicros() > send.micros());
+                        outage.isFailure() && keepers.contains(outage.node()) && outage.toMicros() > send.micros());
+    }
+
+    /** Returns the nodes to which a client has sent a stanza, or resent it before it was acknowledged. */
+    private Set<String> nodesThatReceived(HistoryEvent send) {
+        long acknowledged = acknowledgementLine(send);
+        return Stream.concat(
+                        Stream.of(send),
+                        all(send.actor(), EventType.RESUMES)
+                                .filter(event -> event.line() > send.line() && event.line() < acknowledged))
+                .map(HistoryEvent::node)
+                .collect(Collectors.toSet());
+    }
+
+    private long acknowledgementLine(HistoryEvent send) {
+        return all(send.actor(), EventType.ACKED)
+                .filter(event -> event.argument(1).equals(send.argument(1)))
+                .mapToLong(HistoryEvent::line)
+                .min()
+                .orElse(Long.MAX_VALUE);
     }
 
     /**
@@ -307,11 +348,7 @@ final class Guarantee {
 
     /** Returns whether a stanza was returned with an error, and its sender then resumed and resent it. */
     private boolean isResentAfterError(HistoryEvent send) {
-        long acknowledged = all(send.actor(), EventType.ACKED)
-                .filter(event -> event.argument(1).equals(send.argument(1)))
-                .mapToLong(HistoryEvent::line)
-                .min()
-                .orElse(Long.MAX_VALUE);
+        long acknowledged = acknowledgementLine(send);
         return all(send.actor(), EventType.RETURNED)
                         .anyMatch(event -> event.argument(1).equals(send.argument(1)))
                 && all(send.actor(), EventType.RESUMES)
@@ -347,12 +384,10 @@ final class Guarantee {
 
     /** Returns whether a node of the client has failed while, or shortly before or after, another one was out of service. */
     private boolean suffersDoubleFailure(String client) {
-        Set<String> nodes = new HashSet<>();
-        all(client, EventType.BINDS).forEach(event -> nodes.add(event.node()));
-        moves.stream().filter(move -> client.startsWith(move.user())).forEach(move -> nodes.add(move.to()));
+        Set<String> used = nodesOf(client);
         for (Faults.Outage own : outages) {
             for (Faults.Outage other : outages) {
-                if (nodes.contains(own.node())
+                if (used.contains(own.node())
                         && own.isIndependentOf(other)
                         && (own.isFailure() || other.isFailure())
                         && own.overlaps(
@@ -362,6 +397,25 @@ final class Guarantee {
             }
         }
         return false;
+    }
+
+    /** Returns whether the client's node was stopped while all other nodes were draining, so that none took its session. */
+    private boolean hasStoppedAsLastNode(String client) {
+        return outages.stream()
+                .filter(stop ->
+                        stop.kind() == Faults.Kind.UPGRADE && nodesOf(client).contains(stop.node()))
+                .anyMatch(stop -> nodes.stream()
+                        .filter(other -> !other.equals(stop.node()))
+                        .allMatch(other -> outages.stream()
+                                .anyMatch(outage -> outage.node().equals(other)
+                                        && outage.overlaps(stop.fromMicros(), stop.toMicros()))));
+    }
+
+    private Set<String> nodesOf(String client) {
+        Set<String> used = new HashSet<>();
+        all(client, EventType.BINDS).forEach(event -> used.add(event.node()));
+        moves.stream().filter(move -> client.startsWith(move.user())).forEach(move -> used.add(move.to()));
+        return used;
     }
 
     /** Returns whether a stanza has been acknowledged, but has neither arrived nor been returned. */
