@@ -3,6 +3,7 @@ package org.trestle.cluster.api;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Instant;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -100,6 +101,12 @@ public interface NodeBus {
      * of the frames. This node keeps a frame until then, which does not help if both nodes fail.
      */
     void onReplicated(Predicate<NodeId> mayFailTogether, Runnable task);
+
+    /**
+     * Makes other nodes keep the frames that this node receives until {@code processable} completes, because their
+     * effects cannot be replicated before that. The senders get these frames back if this node is lost. Thread-safe.
+     */
+    void keepAtSendersUntil(CompletionStage<?> processable);
 
     /**
      * Asks the other nodes to acknowledge the calling event loop's frames now, instead of with their next periodic

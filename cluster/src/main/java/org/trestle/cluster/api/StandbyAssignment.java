@@ -61,6 +61,11 @@ public interface StandbyAssignment {
         return null;
     }
 
+    /** Returns whether a node is up and willing to be a standby. */
+    default boolean acceptsReplicas(NodeId node) {
+        return false;
+    }
+
     /** Records that the standby has a complete replica. Completes when that is committed. */
     CompletionStage<Void> confirmStandby(Standby standby);
 

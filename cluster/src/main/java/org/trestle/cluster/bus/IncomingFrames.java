@@ -57,6 +57,7 @@ final class IncomingFrames {
     private final NodeId from;
     private final Timers timers;
     private final Consumer<ByteBuf> answer;
+    private final Consumer<Runnable> whenProcessable;
     private final Consumer<Runnable> onAllAcknowledged;
     private final Map<Integer, Lane> lanes = new ConcurrentHashMap<>();
     private final AtomicBoolean due = new AtomicBoolean();
@@ -67,9 +68,16 @@ final class IncomingFrames {
      * Creates the receiver for the frames from node {@code from}.
      *
      * @param answer sends an acknowledgement to that node and takes ownership of the buffer
+     * @param whenProcessable runs a task once this node can process the frames that it has received so far
      * @param onAllAcknowledged runs a task once other nodes have acknowledged all frames that this node has sent
      */
-    IncomingFrames(NodeId from, Timers timers, Consumer<ByteBuf> answer, Consumer<Runnable> onAllAcknowledged) {
+    IncomingFrames(
+            NodeId from,
+            Timers timers,
+            Consumer<ByteBuf> answer,
+            Consumer<Runnable> whenProcessable,
+            Consumer<Runnable> onAllAcknowledged) {
+        this.whenProcessable = whenProcessable;
         this.from = from;
         this.timers = timers;
         this.answer = answer;
@@ -156,7 +164,8 @@ final class IncomingFrames {
             }
         }
         if (!accepted.isEmpty() && passing.compareAndSet(false, true)) {
-            timers.after(ACK_INTERVAL, () -> onAllAcknowledged.accept(() -> passed(accepted)));
+            whenProcessable.accept(
+                    () -> timers.after(ACK_INTERVAL, () -> onAllAcknowledged.accept(() -> passed(accepted))));
         }
     }
 

@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -71,6 +72,7 @@ public final class PeerTransportNodeBus implements NodeBus {
     private final LongSupplier position;
     private final Timers timers;
     private final FrameMemoryBudget budget;
+    private final Set<CompletableFuture<?>> preconditions = ConcurrentHashMap.newKeySet();
     private final Counter sent;
     private final Counter received;
     private final Counter unreachable;
@@ -220,6 +222,19 @@ public final class PeerTransportNodeBus implements NodeBus {
                         task));
     }
 
+    @Override
+    @SuppressWarnings("CollectionUndefinedEquality") // The stages are compared by identity.
+    public void keepAtSendersUntil(CompletionStage<?> processable) {
+        CompletableFuture<?> stage = processable.toCompletableFuture();
+        preconditions.add(stage);
+        stage.whenComplete((result, failure) -> preconditions.remove(stage));
+    }
+
+    private void whenProcessable(Runnable task) {
+        CompletableFuture.allOf(preconditions.toArray(CompletableFuture<?>[]::new))
+                .whenComplete((result, failure) -> task.run());
+    }
+
     private void onAll(BiConsumer<EventLoopFrameSender, Runnable> work, Runnable task) {
         List<EventLoopFrameSender> all = List.copyOf(lanes.values());
         AtomicInteger remaining = new AtomicInteger(all.size() + 1);
@@ -365,6 +380,7 @@ public final class PeerTransportNodeBus implements NodeBus {
                                 node,
                                 timers,
                                 acks -> transport.send(node, ACK_SUBJECT, acks),
+                                this::whenProcessable,
                                 this::onAllAcknowledged));
     }
 

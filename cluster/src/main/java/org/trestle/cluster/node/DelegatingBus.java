@@ -3,6 +3,7 @@ package org.trestle.cluster.node;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -164,6 +165,14 @@ final class DelegatingBus implements NodeBus {
         NodeBus bus = current;
         if (bus != null) {
             bus.receiveLate(to);
+        }
+    }
+
+    @Override
+    public void keepAtSendersUntil(CompletionStage<?> processable) {
+        NodeBus bus = current;
+        if (bus != null) {
+            bus.keepAtSendersUntil(processable);
         }
     }
 

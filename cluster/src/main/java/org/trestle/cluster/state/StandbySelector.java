@@ -200,6 +200,7 @@ public final class StandbySelector implements StandbyAssignment {
      * Returns whether the node is up and has announced that it accepts replicas in its current epoch. A member of an
      * earlier release makes no such announcement and is assumed to accept them.
      */
+    @Override
     public boolean acceptsReplicas(NodeId node) {
         SortedRows rows = state.tables().table(ReplicatedStateMemoryBudget.TABLE);
         return state.epochs().up(node)

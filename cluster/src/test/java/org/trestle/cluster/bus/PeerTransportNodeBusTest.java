@@ -177,6 +177,22 @@ final class PeerTransportNodeBusTest {
     }
 
     @Test
+    void aFrameIsNotReplicatedWhileItsReceiverCannotProcessIt() {
+        CompletableFuture<Void> processable = new CompletableFuture<>();
+        b.bus.keepAtSendersUntil(processable);
+        List<String> events = new ArrayList<>();
+        a.bus.sendOrQueue(B, number(1));
+        a.bus.onReplicated(B::equals, () -> events.add("replicated"));
+        a.bus.onAcknowledged(() -> events.add("acknowledged"));
+        pass(2_000);
+        assertEquals(List.of("acknowledged"), events);
+
+        processable.completeExceptionally(new IllegalStateException("a failure ends the wait too"));
+        pass(2_000);
+        assertEquals(List.of("acknowledged", "replicated"), events);
+    }
+
+    @Test
     void busyEventLoopsDoNotStretchTheWaitForTheFramesOfALostNode() {
         Timers busy = new Timers() {
             @Override

@@ -484,6 +484,11 @@ final class Peer extends PeerInbox {
         }
 
         @Override
+        public boolean hasEnded() {
+            return ended.isDone();
+        }
+
+        @Override
         public boolean endedByPeer() {
             return endedItself;
         }

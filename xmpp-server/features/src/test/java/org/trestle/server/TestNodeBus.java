@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
@@ -79,6 +81,7 @@ abstract class TestNodeBus implements NodeBus {
     private final Map<ReturnedFrame, Long> numbersOfUndelivered = new IdentityHashMap<>();
 
     private long lastNumber;
+    private volatile CompletableFuture<Void> processable = CompletableFuture.completedFuture(null);
 
     private record Barrier(long number, EventExecutor loop, Runnable task) {}
 
@@ -209,6 +212,15 @@ abstract class TestNodeBus implements NodeBus {
         return SendResult.SENT;
     }
 
+    private void keepUntil(CompletionStage<?> stage, ReturnedFrame back) {
+        unacknowledged.add(back);
+        stage.whenComplete((result, failure) -> {
+            if (unacknowledged.remove(back)) {
+                back.frame().release();
+            }
+        });
+    }
+
     private long nextNumber() {
         synchronized (inFlight) {
             inFlight.add(++lastNumber);
@@ -267,6 +279,8 @@ abstract class TestNodeBus implements NodeBus {
         }
         if (keepsDeliveredFrames) {
             unacknowledged.add(returned(node, frame.copy()));
+        } else if (!target.processable.isDone()) {
+            keepUntil(target.processable, returned(node, frame.copy()));
         }
         frames.incrementAndGet();
         long number = nextNumber();
@@ -313,6 +327,11 @@ abstract class TestNodeBus implements NodeBus {
     @Override
     public void onReplicated(Predicate<NodeId> mayFailTogether, Runnable task) {
         onAcknowledged(task);
+    }
+
+    @Override
+    public void keepAtSendersUntil(CompletionStage<?> stage) {
+        processable = CompletableFuture.allOf(processable, stage.toCompletableFuture());
     }
 
     /** Only {@link #returnsOnRequest} leaves frames for lost nodes waiting, and they then wait for an explicit request. */

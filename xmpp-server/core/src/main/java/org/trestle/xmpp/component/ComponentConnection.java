@@ -143,7 +143,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         if (deferred != null) {
             return deferred.sequenceNumber();
         }
-        return context().replication().hasStandby() ? sequence.number() : 0;
+        return context().replication().supportsFailover() ? sequence.number() : 0;
     }
 
     @Override

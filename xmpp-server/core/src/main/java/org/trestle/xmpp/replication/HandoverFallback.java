@@ -29,13 +29,15 @@ final class HandoverFallback {
     private record Fetch(NodeId node, NodeId standby, String moveId) {}
 
     private final Cluster cluster;
+    private final SessionReplicator replicator;
     private final ReplicaStore store;
     private final Timers timers;
     private final Map<Fetch, CompletableFuture<SessionReplica>> pending = new ConcurrentHashMap<>();
 
-    HandoverFallback(Cluster cluster, ReplicaStore store, Timers timers) {
+    HandoverFallback(Cluster cluster, SessionReplicator replicator, Timers timers) {
         this.cluster = cluster;
-        this.store = store;
+        this.replicator = replicator;
+        this.store = replicator.store();
         this.timers = timers;
         // The barrier makes sure that this node has applied the move.
         cluster.rpc()
@@ -63,11 +65,17 @@ final class HandoverFallback {
         handover.whenComplete((state, failure) -> {
             if (failure == null) {
                 result.complete(state);
-            } else if (pending.containsKey(fetch) && isUp(fetch.node)) {
-                result.completeExceptionally(failure);
-            } else {
-                timers.after(TIMEOUT, () -> result.completeExceptionally(failure));
+                return;
             }
+            timers.after(TIMEOUT, () -> result.completeExceptionally(failure));
+            // The failure is final if the node still answers. Its status would not show a crash of a moment ago.
+            replicator
+                    .hostsSession(fetch.node, SessionMove.sessionOf(fetch.moveId))
+                    .thenRun(() -> {
+                        if (pending.containsKey(fetch)) {
+                            result.completeExceptionally(failure);
+                        }
+                    });
         });
         return result.whenComplete((state, failure) -> pending.remove(fetch));
     }
@@ -102,10 +110,6 @@ final class HandoverFallback {
         return cluster.rpc()
                 .call(standby, SUBJECT, moveId.getBytes(StandardCharsets.UTF_8))
                 .thenApply(SessionReplica::readHandover);
-    }
-
-    private boolean isUp(NodeId node) {
-        return cluster.status().peers().stream().anyMatch(peer -> peer.id().equals(node) && peer.up());
     }
 
     void nodeLost(NodeId node) {

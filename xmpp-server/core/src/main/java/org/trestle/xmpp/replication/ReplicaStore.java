@@ -234,18 +234,25 @@ final class ReplicaStore implements SessionReplicas {
     }
 
     /**
-     * Prepares for the first snapshot of a session, if this node is the standby of its node.
+     * Prepares for the first snapshot of a session, if this node may be the standby of its node.
      *
      * @param move the move that has brought the session there, or null if it was just bound
      */
     void expect(Binding binding, @Nullable SessionMove move) {
-        if (cluster.self().equals(cluster.standbys().standbyOf(binding.node()))
-                && (move == null || !hasSnapshotAfter(binding.session(), move))) {
+        if (mayBeStandbyOf(binding.node()) && (move == null || !hasSnapshotAfter(binding.session(), move))) {
             expected.add(binding, move);
             if (move != null) {
                 endpoints.invalidateLookups();
             }
         }
+    }
+
+    /** A node that has no working standby on record is replicating its sessions to a new one, which may be this node. */
+    private boolean mayBeStandbyOf(NodeId node) {
+        NodeId recorded = cluster.standbys().standbyOf(node);
+        return cluster.self().equals(recorded)
+                || (!cluster.self().equals(node)
+                        && (recorded == null || !cluster.standbys().acceptsReplicas(recorded)));
     }
 
     private boolean hasSnapshotAfter(String session, SessionMove move) {

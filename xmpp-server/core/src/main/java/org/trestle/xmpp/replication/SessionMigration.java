@@ -73,7 +73,7 @@ final class SessionMigration implements RemoteResumption {
         this.endpoints = endpoints;
         this.replicator = replicator;
         this.timers = sessions.context().timers();
-        this.fallback = new HandoverFallback(cluster, replicator.store(), timers);
+        this.fallback = new HandoverFallback(cluster, replicator, timers);
     }
 
     void nodeLost(NodeId node) {
@@ -116,18 +116,27 @@ final class SessionMigration implements RemoteResumption {
                 stream,
                 knownBinding,
                 acknowledged,
-                () -> moveHere(knownBinding, timers.nanos() + LOCATE_TIMEOUT.toNanos()));
+                () -> moveHere(stream, knownBinding, timers.nanos() + LOCATE_TIMEOUT.toNanos()));
     }
 
-    /** Moves the session here, and retries from its new location if another node moved it first. */
-    private CompletionStage<Optional<Binding>> moveHere(Binding knownBinding, long deadlineNanos) {
-        return locate(knownBinding, deadlineNanos)
-                .thenCompose(from -> from.isEmpty()
-                        ? CompletableFuture.completedFuture(from)
-                        : submitMove(from.get())
-                                .thenCompose(moved -> moved.isEmpty() && isAtAnotherNode(knownBinding)
-                                        ? retryShortly(() -> moveHere(knownBinding, deadlineNanos))
-                                        : CompletableFuture.completedFuture(moved)));
+    /**
+     * Moves the session here, and retries from its new location if another node moved it first. Fails if the client's
+     * stream has ended meanwhile, because the client may already have resumed on another node.
+     */
+    private CompletionStage<Optional<Binding>> moveHere(XmppStream stream, Binding knownBinding, long deadlineNanos) {
+        return locate(knownBinding, deadlineNanos).thenCompose(from -> {
+            if (from.isEmpty()) {
+                return CompletableFuture.completedFuture(from);
+            }
+            if (stream.hasEnded()) {
+                return CompletableFuture.failedFuture(
+                        new IllegalStateException("the resuming client has disconnected"));
+            }
+            return submitMove(from.get())
+                    .thenCompose(moved -> moved.isEmpty() && isAtAnotherNode(knownBinding)
+                            ? retryShortly(() -> moveHere(stream, knownBinding, deadlineNanos))
+                            : CompletableFuture.completedFuture(moved));
+        });
     }
 
     /**
@@ -136,7 +145,10 @@ final class SessionMigration implements RemoteResumption {
      */
     private CompletionStage<Optional<Binding>> submitMove(Binding from) {
         endpoints.setExpected(from.session(), true);
-        return cluster.directory().move(from);
+        CompletionStage<Optional<Binding>> moved = cluster.directory().move(from);
+        // Stanzas that arrive before this node has applied the move are buffered, and no standby has them.
+        cluster.bus().keepAtSendersUntil(moved);
+        return moved;
     }
 
     private boolean isAtAnotherNode(Binding knownBinding) {
@@ -177,7 +189,8 @@ final class SessionMigration implements RemoteResumption {
                         ? CompletableFuture.completedFuture(null)
                         : now.replica.thenApply(replica -> (Runnable) () -> SessionReplicaConverter.restore(
                                 session, replica, moved.get(), acknowledged, sessions.sessionContext())))
-                .whenComplete((restore, failed) -> session.onLoop(() -> {
+                // Queued behind the registration on the loop. Otherwise a change of standby could miss the session.
+                .whenComplete((restore, failed) -> session.runLater(() -> {
                     incoming.remove(session.id());
                     endpoints.setExpected(session.id(), false);
                     ResumeResult outcome = restore == null ? failed(session, failed) : restored(session, restore);

@@ -74,6 +74,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     private volatile @Nullable Standby standby;
     private volatile boolean closed;
     private volatile boolean draining;
+    private volatile boolean hasPeers;
     private volatile boolean failoverPossible;
 
     /**
@@ -145,6 +146,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
      * snapshots of all its sessions to its own standby.
      */
     void onServing() {
+        hasPeers = cluster.status().servers().size() > 1;
         publishEligibility();
         Standby current = standby;
         if (current != null) {
@@ -318,12 +320,13 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
 
     @Override
     public boolean mayHaveFailedOver() {
-        return failoverPossible && !cluster.hasValidLease();
+        return supportsFailover() && !cluster.hasValidLease();
     }
 
     @Override
     public boolean supportsFailover() {
-        return failoverPossible;
+        // Sessions also move to and from a node that has never had a standby, because its only peer is draining.
+        return failoverPossible || (hasPeers && cluster.level() >= Cluster.LEVEL_STORE_AND_QUOTAS);
     }
 
     /**

@@ -36,7 +36,7 @@ public final class StreamLifecycleHandler implements XmppStream {
     private final StreamProtocolHandler protocol;
     private final StreamOutput output;
 
-    private StreamPhase phase = StreamPhase.NEGOTIATING;
+    private volatile StreamPhase phase = StreamPhase.NEGOTIATING;
     private @Nullable StreamListener listener;
     private String id = StreamLevelXmlBuilder.newId();
     private @Nullable Instant validUntil;
@@ -142,6 +142,7 @@ public final class StreamLifecycleHandler implements XmppStream {
         return phase == StreamPhase.OPEN;
     }
 
+    @Override
     public boolean hasEnded() {
         return phase.hasEnded();
     }

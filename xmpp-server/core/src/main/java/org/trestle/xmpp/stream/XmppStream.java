@@ -72,6 +72,11 @@ public interface XmppStream {
     /** Whether any input, including whitespace (RFC 6120 4.6.1), has arrived since the previous call. */
     boolean receivedSinceLastCheck();
 
+    /** Whether the stream has ended, for any reason. Thread-safe. */
+    default boolean hasEnded() {
+        return false;
+    }
+
     /** Whether the peer has closed its stream gracefully. Thread-safe. */
     boolean endedByPeer();
 

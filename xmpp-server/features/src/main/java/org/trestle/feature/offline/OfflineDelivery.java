@@ -234,7 +234,10 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
                 || store.isEmpty(account)) {
             return;
         }
-        SessionDelivery now = deliveries.computeIfAbsent(session.id(), id -> new SessionDelivery(session));
+        // A session that has moved away and back is a new object, and the checks of the previous one have stopped.
+        SessionDelivery now = deliveries.compute(
+                session.id(),
+                (id, known) -> known == null || known.session.isClosed() ? new SessionDelivery(session) : known);
         if (!now.busy) {
             claim(session, account, now, maxVersion);
         } else if (now.claiming && isAlone(account)) {

@@ -1,0 +1,180 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
+
+/** Reproduces what the delivery simulation has found in the move of a session to another node. */
+final class SessionMoveRaceTest extends ArchiveFixture {
+    private Peer newConnection() {
+        return new Peer(cluster.loop(), (BareJid) bob.jid.bare());
+    }
+
+    private void awaitSubmitted(TestCluster.Node node) throws Exception {
+        FederatedNetwork.awaitCondition(
+                "the move is submitted", () -> cluster.log().held(node.id) == 1);
+    }
+
+    @Test
+    void aStanzaSurvivesANodeThatFailsBeforeItAppliesTheMoveOfTheRecipient() throws Exception {
+        Peer carol = cluster.node(1).client("carol", "c");
+        enabled(carol);
+        String id = enabled(bob);
+        TestCluster.Node next = cluster.node(2);
+        cluster.log().stall(next.id);
+        bob.resuming(next, newConnection(), id, 0);
+        awaitSubmitted(next);
+        cluster.log().commitBeforeSubmitterApplies(next.id);
+        cluster.settleAll();
+        chat(carol, bob.jid.toString(), "<body>early</body><no-store xmlns='urn:xmpp:hints'/>");
+        assertEquals(1, await(carol.safe()));
+        loseNode(2);
+        cluster.settleAll();
+
+        resumed(bob, 1, id, 0, 0).expectMessage("early");
+    }
+
+    @Test
+    void anAttemptThatTheClientHasGivenUpDoesNotMoveTheSession() throws Exception {
+        String id = enabled(bob);
+        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        cluster.node(1).answers.put("session-has", request -> answer);
+        Peer abandoned = newConnection();
+        CompletableFuture<ResumeResult> attempt = bob.resuming(cluster.node(2), abandoned, id, 0);
+        abandoned.breakConnection();
+        answer.complete(new byte[] {1});
+
+        assertInstanceOf(ResumeResult.NotNow.class, await(attempt));
+        alice.chat(bob.jid, "still here");
+        bob.expectMessage("still here");
+    }
+
+    @Test
+    void aSessionSurvivesAPreviousNodeThatIsUnreachableButStillCountsAsUp() throws Exception {
+        String id = enabled(bob);
+        TestCluster.Node next = cluster.node(0);
+        cluster.log().stall(next.id);
+        CompletableFuture<ResumeResult> attempt = bob.resuming(next, newConnection(), id, 0);
+        awaitSubmitted(next);
+        cluster.node(1)
+                .answers
+                .replaceAll((subject, handler) ->
+                        request -> CompletableFuture.failedFuture(new IllegalStateException("connection refused")));
+        cluster.log().release(next.id);
+        cluster.settleAll();
+        assertFalse(attempt.isDone());
+        loseNode(1);
+
+        assertInstanceOf(ResumeResult.Resumed.class, await(attempt));
+    }
+
+    @Test
+    void aNodeThatHasNeverHadAStandbyRecognizesAResentMessage() throws Exception {
+        String id = enabled(alice);
+        alice.chat(bob.jid, "acknowledged");
+        bob.expectMessage("acknowledged");
+        await(alice.safe());
+        cluster.node(0).barriersBlocked = true;
+        alice.chat(bob.jid, "once");
+        bob.expectMessage("once");
+        cluster.settleAll();
+        for (TestCluster.Node node : cluster.nodes) {
+            await(node.standbys.setAcceptsReplicas(false));
+        }
+        TestCluster.Node restarted = cluster.addNode();
+        assertNull(restarted.standbys.standbyOf(restarted.id));
+
+        Peer moved = resumed(alice, 3, id, 0, 1);
+        moved.chat(bob.jid, "once").chat(bob.jid, "next");
+        bob.expectMessage("next");
+    }
+
+    @Test
+    void aStandbyThatIsNotOnRecordYetCollectsMessagesForAMovingSession() throws Exception {
+        String id = enabled(bob);
+        Peer carol = cluster.node(0).client("carol", "c");
+        TestCluster.Node next = cluster.node(2);
+        enabled(next.client("dave", "d"));
+        next.standbyAcksBlocked = true; // The node cannot record its next standby before the move.
+        await(cluster.node(0).standbys.setAcceptsReplicas(false));
+        cluster.settleAll();
+        assertNull(next.standbys.standbyOf(next.id));
+        Function<byte[], CompletionStage<byte[]>> handover =
+                cluster.node(1).answers.get("session-copy");
+        CompletableFuture<Void> mayHandOver = new CompletableFuture<>();
+        cluster.node(1).answers.put("session-copy", request -> mayHandOver.thenCompose(now -> handover.apply(request)));
+        CompletableFuture<ResumeResult> attempt = bob.resuming(next, newConnection(), id, 0);
+        FederatedNetwork.awaitCondition("the session has moved", () -> mayHandOver.getNumberOfDependents() > 0);
+        await(next.standbys.confirmStandby(next.standbys.majority().get(0)));
+
+        cluster.log().lag(next.id, true);
+        carol.chat(bob.jid, "before the snapshot");
+        cluster.settleAll();
+        mayHandOver.complete(null);
+        await(attempt);
+        loseNode(2);
+
+        resumed(bob, 1, id, 0, 0).expectMessage("before the snapshot");
+    }
+
+    /** An event loop handles the input from the network before its queued tasks. */
+    @Test
+    void aSessionWhoseStateOvertakesAChangeOfStandbyIsReplicated() throws Exception {
+        String id = enabled(bob);
+        loseNode(1);
+        TestCluster.Node next = cluster.node(0);
+        TestCluster.Node standby = cluster.node(2);
+        Function<byte[], CompletionStage<byte[]>> handover = standby.answers.get("session-copies");
+        CompletableFuture<byte[]> state = new CompletableFuture<>();
+        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        standby.answers.put("session-copies", request -> {
+            handover.apply(request).thenAccept(state::complete);
+            return answer;
+        });
+        cluster.settleAll();
+        cluster.log().stall(next.id);
+        CompletableFuture<ResumeResult> attempt =
+                bob.resuming(next, new Peer(alice.loop, (BareJid) bob.jid.bare()), id, 0);
+        awaitSubmitted(next);
+        CompletableFuture<Void> applied = new CompletableFuture<>();
+        alice.loop.execute(
+                () -> answer.complete(applied.thenCompose(now -> state).join()));
+        next.serve(true); // Like a change of standby, this replicates all sessions again.
+        cluster.log().release(next.id);
+        applied.complete(null);
+        assertInstanceOf(ResumeResult.Resumed.class, await(attempt));
+        cluster.settleAll();
+        cluster.timers.advance(Duration.ofSeconds(11)); // The standby no longer treats the move as unfinished.
+        loseNode(0);
+
+        resumed(bob, 2, id, 0, 0);
+    }
+
+    @Test
+    void offlineMessagesAreDeletedAfterTheirSessionHasMovedAwayAndBack() throws Exception {
+        bobLeaves();
+        alice.chat(bob.jid, "offline");
+        cluster.settleAll();
+        Peer next = cluster.node(1).client("bob", "b");
+        String id = enabled(next);
+        next.available(0).expectMessage("offline");
+        await(next.safe());
+        resumed(next, 2, id, 2, 1);
+        resumed(next, 1, id, 2, 1);
+        cluster.settleAll();
+        assertEquals(1, cluster.node(0).tables.rows(OFFLINE, "").size());
+
+        cluster.timers.advance(Duration.ofSeconds(2));
+        cluster.settleAll();
+        assertEquals(0, cluster.node(0).tables.rows(OFFLINE, "").size());
+    }
+}
