@@ -168,13 +168,21 @@ final class SubscriptionRules implements PresenceRules {
         finish(session, stamped, changed, draft -> {
             if (draft.refusal() == null) {
                 draft.onward().forEach(stanza -> router.route(stanza, session));
-                return wasSubscriber.get() ? DONE : changes.afterApproval(session, account, to);
+                return gains(wasSubscriber.get(), draft, to) ? changes.afterApproval(session, account, to) : DONE;
             }
             if (!session.willResend()) {
                 refuse(session, stamped, draft.refusal());
             }
             return DONE;
         });
+    }
+
+    /**
+     * Returns whether this update has made the contact a subscriber. The current roster cannot tell, because it may
+     * already have a later approval that has not been routed yet.
+     */
+    private static boolean gains(boolean wasSubscriber, RosterUpdate update, Jid contact) {
+        return !wasSubscriber && update.acting().contact(contact).state().from();
     }
 
     /** Runs {@code onward} on the sender's event loop after the change. The stanza is finished when its result completes. */
@@ -314,7 +322,9 @@ final class SubscriptionRules implements PresenceRules {
                     if (error != null) {
                         router.route(error, null);
                     }
-                    return wasSubscriber.get() ? DONE : changes.afterApproval(endpoint, account, contact);
+                    return gains(wasSubscriber.get(), draft, contact)
+                            ? changes.afterApproval(endpoint, account, contact)
+                            : DONE;
                 });
             }
         }
