@@ -85,7 +85,8 @@ final class Guarantee {
         HistoryEvent send = sends.get(returned.argument(1));
         boolean isCommitFailure = returned.argument(2).matches(".*(cluster|quorum).*");
         // A node does not expect a session whose move has timed out, and may pass its stanzas back until they bounce.
-        boolean isLateMove = haveCommitsTimedOut && returned.argument(2).contains("cannot-be-reached");
+        boolean isLateMove =
+                haveCommitsTimedOut && returned.argument(2).matches(".*(cannot-be-reached|in-flight;-try-again).*");
         // A node that stops returns the stanzas of a link that no other node could claim in time.
         boolean isLateClaim = (haveCommitsTimedOut || hasStoppedWhileCutOff())
                 && returned.argument(2).contains("this-server-is-stopping");
