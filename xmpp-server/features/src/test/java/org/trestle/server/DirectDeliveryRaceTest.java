@@ -2,12 +2,16 @@ package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.netty.channel.EventLoop;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.trestle.protocol.jid.BareJid;
 import org.trestle.xmpp.route.bus.FrameType;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Tests the order and the uniqueness of unarchived messages while their sender moves or their recipient logs in. */
 final class DirectDeliveryRaceTest extends ArchiveFixture {
@@ -53,6 +57,55 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
 
         resumed(bob, 2, id, 0, 0).expectMessage("buffered");
         assertEquals(1, await(acknowledged));
+    }
+
+    @Test
+    void aFailoverWaitsForWhatTheSendersPreviousNodeHasKept() throws Exception {
+        String sender = enabled(alice);
+        String recipient = enabled(bob);
+        cluster.settle();
+        TestCluster.Node previous = cluster.node(0);
+        TestCluster.Node current = cluster.node(2);
+        cluster.node(1).dropsFrames = FrameType::isReplication;
+        previous.keepsDeliveredFrames = true;
+        send(alice, RESOURCE, "1");
+        assertEquals(1, await(alice.safe()));
+        previous.keepsDeliveredFrames = false;
+        Peer moved = resumed(alice, 2, sender, 0, 1);
+        loseNode(1);
+        send(moved, RESOURCE, "2");
+        cluster.settleAll();
+
+        // The previous node applies Bob's move only after his replica has been fetched. His event loop is busy
+        // meanwhile, so that the test does not depend on its own speed.
+        EventLoop loop = cluster.loop();
+        Peer fresh = new Peer(loop, (BareJid) bob.jid.bare());
+        cluster.log().lag(previous.id, true);
+        cluster.log().stall(current.id);
+        CompletableFuture<ResumeResult> result = bob.resuming(current, fresh, recipient, 0);
+        FederatedNetwork.awaitCondition(
+                "the move is submitted", () -> cluster.log().held(current.id) == 1);
+        CompletableFuture<Void> busy = new CompletableFuture<>();
+        loop.execute(busy::join);
+        try {
+            cluster.log().release(current.id);
+            settleBus(current);
+            cluster.log().lag(previous.id, false);
+            settleBus(current);
+        } finally {
+            busy.complete(null);
+        }
+
+        assertInstanceOf(ResumeResult.Resumed.class, await(result));
+        fresh.expectMessage("1");
+        fresh.expectMessage("2");
+        previous.releaseUnacknowledged();
+    }
+
+    private static void settleBus(TestCluster.Node node) {
+        for (int hop = 0; hop < 4; hop++) {
+            node.lanes.forEach(lane -> lane.submit(() -> {}).syncUninterruptibly());
+        }
     }
 
     @Test

@@ -40,6 +40,12 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
      */
     private static final Duration ADOPTION_DELAY = Duration.ofSeconds(10);
 
+    /**
+     * How long after a sender's move its previous node may release stanzas for a session that fails over. The recipient's
+     * node must be declared lost, and the session then waits for up to {@link #ADOPTION_DELAY}.
+     */
+    private static final Duration SENDER_MOVE_WINDOW = ADOPTION_DELAY.plusSeconds(5);
+
     private final Cluster cluster;
     private final Sessions sessions;
     private final Endpoints endpoints;
@@ -60,6 +66,12 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
     private volatile boolean acceptsSessions = true;
 
     /**
+     * Until when a running node may keep acknowledged stanzas of a session that has left it. Confined to the thread that
+     * applies the log.
+     */
+    private long sendersMovedUntilNanos;
+
+    /**
      * @param fencedError the stream error with which non-resumable sessions are closed when this node stops serving
      */
     public FailoverCoordinator(
@@ -76,6 +88,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
         this.store = replicator.store();
         this.migration = new SessionMigration(sessions, cluster, endpoints, replicator);
         this.fencedError = fencedError;
+        this.sendersMovedUntilNanos = timers.nanos();
         this.subscriptions = List.of(cluster.directory().listen(this), cluster.onServing(this::onServingChanged));
     }
 
@@ -125,6 +138,9 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
     @Override
     public void suspended(Binding before, Binding after) {
         store.suspended(before, after, migration::fetchAgain);
+        if (before.node().equals(after.node())) {
+            senderLeavesRunningNode(); // The node has recovered from fencing, and its client may resume anywhere.
+        }
         if (!acceptsSessions) {
             return;
         }
@@ -165,8 +181,15 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
             store.expect(after, move);
         }
         if (acceptsSessions && after.node().equals(cluster.self())) {
-            migration.movedHere(before, after, move, !hasServed);
+            migration.movedHere(before, after, move, !hasServed, sendersMovedUntilNanos - timers.nanos() > 0);
         }
+        if (!before.waiting()) {
+            senderLeavesRunningNode();
+        }
+    }
+
+    private void senderLeavesRunningNode() {
+        sendersMovedUntilNanos = timers.nanos() + SENDER_MOVE_WINDOW.toNanos();
     }
 
     @Override

@@ -47,7 +47,8 @@ final class SessionMigration implements RemoteResumption {
     /**
      * How long the restoration of a migrated session is delayed while its previous node is still running. Other nodes
      * may have sent stanzas to that node before they learned of the move. The delay lets these stanzas be forwarded
-     * here and sorted into order.
+     * here and sorted into order. It also applies after a failover if a sender has recently moved, because that sender's
+     * previous node may have kept its earlier stanzas.
      */
     private static final int IN_FLIGHT_GRACE_MILLIS = 150;
 
@@ -290,8 +291,9 @@ final class SessionMigration implements RemoteResumption {
      * Registers a session that a Raft log entry has moved to this node, and fetches its state from the previous node.
      *
      * @param isReplay whether this node is replaying old log entries at startup
+     * @param haveSendersMoved whether one sender's stanzas for the session may be buffered on two nodes
      */
-    void movedHere(Binding before, Binding after, SessionMove move, boolean isReplay) {
+    void movedHere(Binding before, Binding after, SessionMove move, boolean isReplay, boolean haveSendersMoved) {
         if (!isIncoming(after.session()) && !isReplay && cluster.bus().loop() instanceof EventLoop loop) {
             // This node requested the move, but stopped waiting for it: the request timed out before its log entry was
             // committed. This node may even be fenced by now. Restore the session without a connection, so that the
@@ -312,7 +314,7 @@ final class SessionMigration implements RemoteResumption {
             fallback.guard(move, replicator.fetch(move, before.waiting())).whenComplete((replica, failed) -> {
                 if (failed != null) {
                     now.replica.completeExceptionally(failed);
-                } else if (before.waiting() && !isRecovered) {
+                } else if (before.waiting() && !isRecovered && !haveSendersMoved) {
                     now.replica.complete(replica);
                 } else {
                     now.session
