@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -89,7 +90,14 @@ final class BystanderFeatures {
         try (RawClient partner = RawClient.server(node, serverPort, "127.0.0.1")) {
             MockRemoteServer.authenticate(partner, PARTNER, TestCluster.DOMAIN);
             partner.write("<message from='pat@" + PARTNER + "/r' to='" + erin.jid() + "'><body>hello</body></message>");
-            erin.await("<body>hello<");
+            try {
+                erin.await("<body>hello<");
+            } catch (SocketTimeoutException missing) {
+                throw new AssertionError(
+                        node + " did not deliver the other server's message, and sent that server " + partnerInput
+                                + "; its refusals:\n" + node.command("xmpp", "refusals"),
+                        missing);
+            }
         }
         erin.write("<message id='reply' to='pat@" + PARTNER + "/r'><body>hello</body></message>");
         String received = partnerInput.poll(1, TimeUnit.MINUTES);
