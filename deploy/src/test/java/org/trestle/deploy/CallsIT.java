@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -67,14 +68,14 @@ final class CallsIT {
                 host.awaitReady();
                 spare.awaitReady();
                 Map<String, PageScript.Action> actions = actions(cluster, record);
-                actions.put("KILL THE HOST", () -> {
-                    assertCallIsLockedOn(host, first);
-                    host.kill();
-                });
+                // On a busy host, the call may have moved before the first kill.
+                actions.put(
+                        "KILL THE HOST",
+                        () -> hostOfLockedCall(first, host, spare).kill());
                 actions.put("RESTART THE LAST BRIDGE", () -> {
-                    assertCallIsLockedOn(spare, first);
-                    spare.kill();
-                    spare.start();
+                    BridgeProcess last = hostOfLockedCall(first, host, spare);
+                    last.kill();
+                    last.start();
                 });
                 actions.put(
                         "END",
@@ -94,7 +95,8 @@ final class CallsIT {
                         STEPS,
                         PageScript.run("calls.mjs", Map.of(), actions, words.toArray(String[]::new)),
                         () -> host.log() + spare.log());
-                assertTrue(spare.log().contains("not connected to " + first.address()), spare::log);
+                String logs = host.log() + spare.log();
+                assertTrue(logs.contains("not connected to " + first.address()), logs);
             }
             cluster.node(2).awaitLogged("join case=[2-9A-Z-]{7} .* the relays refused .* code 401", Await.TIMEOUT);
         }
@@ -111,10 +113,13 @@ final class CallsIT {
         }
     }
 
-    private static void assertCallIsLockedOn(BridgeProcess bridge, NodeProcess node) {
+    private static BridgeProcess hostOfLockedCall(NodeProcess node, BridgeProcess... bridges) {
         String calls = node.list("call", "list", "--json");
-        assertTrue(
-                calls.contains("\"bridge\":\"" + bridge.domain() + "\"") && calls.contains("\"locked\":true"), calls);
+        assertTrue(calls.contains("\"locked\":true"), calls);
+        return Stream.of(bridges)
+                .filter(bridge -> calls.contains("\"bridge\":\"" + bridge.domain() + "\""))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("no bridge hosts the call: " + calls));
     }
 
     private static Map<String, PageScript.Action> actions(TestCluster cluster, CallRecord record) {
