@@ -91,10 +91,10 @@ public final class SessionMemoryBudgets {
         if (queued + bytes > (anonymous ? maxQueued / 2 : maxQueued)) {
             return null;
         }
-        if (sender == Priority.RESERVED || !routing.isContended(bytes)) {
+        Principal payer = routing.isContended(bytes) ? payerOf(stanza, source, sender) : null;
+        if (payer == null) {
             return routing.budget().tryAcquire(bytes, sender) ? new RoutingCharge(routing, null, bytes) : null;
         }
-        Principal payer = priorities.payerOf(stanza, sender, source == null ? null : source.principal());
         if (Math.max(queued, routing.held(payer)) + bytes <= MemoryLimits.SMALL_BACKLOG_BYTES
                 && routing.budget().admits(bytes, anonymous ? Priority.ACCOUNT : Priority.RESERVED)) {
             routing.acquire(payer, bytes);
@@ -102,6 +102,16 @@ public final class SessionMemoryBudgets {
             return null;
         }
         return new RoutingCharge(routing, payer, bytes);
+    }
+
+    /**
+     * Returns the principal whose share limits the stanza, or null if only the budget does. A gateway pays for the server's
+     * replies to it too, because it can provoke any number of them and then leave them queued.
+     */
+    private @Nullable Principal payerOf(Stanza stanza, @Nullable StanzaSource source, Priority sender) {
+        return sender == Priority.RESERVED
+                ? priorities.gatewayOf(stanza)
+                : priorities.payerOf(stanza, sender, source == null ? null : source.principal());
     }
 
     /**

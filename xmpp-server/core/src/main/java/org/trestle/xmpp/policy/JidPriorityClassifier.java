@@ -81,6 +81,16 @@ public final class JidPriorityClassifier {
         return known != null ? known : from == null ? Principal.SERVER : principal(from, priority, Principal.UNKNOWN);
     }
 
+    /** Returns the gateway that has sent the stanza or, failing that, receives it. Returns null if there is none. */
+    public @Nullable Principal gatewayOf(Stanza stanza) {
+        Principal sender = gatewayAt(stanza.from());
+        return sender != null ? sender : gatewayAt(stanza.to());
+    }
+
+    private @Nullable Principal gatewayAt(@Nullable Jid address) {
+        return address != null && isGateway.test(address.domain()) ? Principal.gateway(address.domain()) : null;
+    }
+
     /** Returns the principal of an address that has this priority and is connected from this network. */
     public Principal principal(Jid address, Priority priority, String network) {
         String name = address.bare().toString();
