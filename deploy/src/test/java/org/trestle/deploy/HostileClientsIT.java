@@ -49,6 +49,7 @@ final class HostileClientsIT {
     private static final String ABUSES = System.getProperty("trestle.abuses", "");
     private static final int CONCURRENT_VISITORS = MAX_SLOWDOWN == 0 ? 4 : 1;
     private static final Duration VISIT = Duration.ofSeconds(ROUNDS == 0 ? 10 : 25);
+    private static final Duration TURN_PAUSE = Duration.ofMillis(200);
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
     private static final String LINK_CALL_ID = "770000031";
     private static final int LINK_GUESTS = 40;
@@ -96,13 +97,7 @@ final class HostileClientsIT {
     private void abuseAndRecover() throws Exception {
         Bystanders bystanders = closing.add(new Bystanders(cluster));
         BystanderFeatures features = addFeatures();
-        Delays usual = new Delays();
-        for (int turn = MAX_SLOWDOWN == 0 ? -2 : -20; turn <= 0; turn++) {
-            long start = System.nanoTime();
-            bystanders.chat(turn + 300_000);
-            usual.add("message", start);
-            features.use(-turn, usual);
-        }
+        Map<String, Long> usual = measureUndisturbed(bystanders, features, 0);
         bystanders.visit(0);
         bystanders.administer(0);
         Map<String, Double> budgetsBefore = budgets();
@@ -140,14 +135,14 @@ final class HostileClientsIT {
                         .results()
                         .forEach(alarm -> alarms.add(alarm.group(1)));
             }
-            LockSupport.parkNanos(Duration.ofMillis(200).toNanos());
+            LockSupport.parkNanos(TURN_PAUSE.toNanos());
         }
         for (Future<?> visit : visits) {
             visit.get();
         }
         System.out.println("measured: seed " + SEED + ", " + (turn - 1) + " bystander turns, the slowest took "
                 + bystanders.slowestChat().toMillis() + " ms; alarms for the budgets " + alarms);
-        List<String> slowdowns = slowdowns(usual, delaysByAbuse);
+
         if (ABUSES.isEmpty()) {
             assertTrue(alarms.size() > 1, "the visitors reached several limits, and alarms said so: " + alarms);
         }
@@ -162,6 +157,10 @@ final class HostileClientsIT {
         cluster.node(1).tryCommand("xmpp", "room", "destroy", RemoteAbuses.ROOM, "--force");
         cluster.node(1).command("space", "set", LINK_CALL_ID, "--new-link");
         awaitBaseline(budgetsBefore, heapsBefore);
+        // The first measurement has run on cold nodes, and would make every slowdown look smaller.
+        measureUndisturbed(bystanders, features, 100_000)
+                .forEach((operation, micros) -> usual.merge(operation, micros, Math::min));
+        List<String> slowdowns = slowdowns(usual, delaysByAbuse);
         for (int i = 0; i < cluster.nodes().size(); i++) {
             NodeProcess node = cluster.nodes().get(i);
             List<String> lines = node.logged("");
@@ -181,9 +180,22 @@ final class HostileClientsIT {
         assertEquals(List.of(), slowdowns, "no abuse slows the bystanders down too much");
     }
 
+    /** Returns the median delays without any abuse, in microseconds. The first turn makes the messages unique. */
+    private static Map<String, Long> measureUndisturbed(
+            Bystanders bystanders, BystanderFeatures features, int firstTurn) throws Exception {
+        Delays delays = new Delays();
+        for (int turn = firstTurn; turn <= firstTurn + (MAX_SLOWDOWN == 0 ? 2 : 20); turn++) {
+            long start = System.nanoTime();
+            bystanders.chat(turn + 300_000);
+            delays.add("message", start);
+            features.use(turn, delays);
+            LockSupport.parkNanos(TURN_PAUSE.toNanos());
+        }
+        return delays.medians();
+    }
+
     /** Prints the median delays, and returns those that exceed the bound, if there is one. */
-    private static List<String> slowdowns(Delays usual, Map<String, Delays> delaysByAbuse) {
-        Map<String, Long> baseline = usual.medians();
+    private static List<String> slowdowns(Map<String, Long> baseline, Map<String, Delays> delaysByAbuse) {
         System.out.println("measured: median delays in microseconds are usually " + baseline);
         List<String> slowdowns = new ArrayList<>();
         delaysByAbuse.forEach((abuse, delays) -> {
