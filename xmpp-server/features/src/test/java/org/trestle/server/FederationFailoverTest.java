@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.FederatedNetwork.await;
 import static org.trestle.server.FederationTest.chat;
 
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
@@ -265,6 +266,22 @@ final class FederationFailoverTest {
             a.cluster.log().release(a.cluster.node(1).id);
             assertFalse(received.matches("(?s).*<a [^>]*h=.1.*"), received);
             alice.until("(?=.*<a [^>]*h=.1)(?=.*id=.remote. type=.result)");
+        }
+    }
+
+    @Test
+    void aStoppingNodeWaitsForTheOwnerOfALink() throws Exception {
+        try (Wire alice = a.client(1, "alice");
+                Wire bob = b.client(2, "bob")) {
+            a.cluster.log().stall(a.cluster.node(1).id);
+            alice.send(chat("bob@b.test/r", "waiting") + LOCAL_PING).until("id=.local.");
+            CompletionStage<Void> closed = a.federation(1).close();
+            a.status(1);
+            a.status(1);
+            a.cluster.log().release(a.cluster.node(1).id);
+            bob.until("<body>waiting<");
+            await(closed);
+            assertEquals(0, a.counted("stanza-bounced"));
         }
     }
 

@@ -62,6 +62,10 @@ final class DomainLink {
 
     private @Nullable LinkSender sender;
     private @Nullable OutboundStream reverseStream;
+
+    /** The emptied queue that this node has handed over last. Its duplicate filter checks the stanzas that are relayed. */
+    private @Nullable OutboundQueue handedOverQueue;
+
     private boolean hasRequestedReplica;
     private int holds;
     private long relayUntilNanos;
@@ -116,7 +120,10 @@ final class DomainLink {
         if (sender == null && owner != null && relayUntilNanos - services.federation.nanos() > 0) {
             // This node has just handed the link over, so relay the stanza to the new owner at once. The node that
             // forwarded it holds back its later stanzas only briefly, and this stanza must arrive before them.
-            services.cluster.bus().sendOrQueue(owner, FederationFrameType.APPEND.with(stanza));
+            // The new owner may still hold the queue as a replica, which accepts duplicates.
+            if (handedOverQueue == null || handedOverQueue.record(stanza)) {
+                services.cluster.bus().sendOrQueue(owner, FederationFrameType.APPEND.with(stanza));
+            }
         } else {
             submit(stanza, null, null);
         }
@@ -277,6 +284,7 @@ final class DomainLink {
             return;
         }
         boolean handedOver = sender.isHandedOver();
+        handedOverQueue = handedOver ? sender.queue() : null;
         List<QueuedStanza> unacknowledged = sender.stop();
         sender = null;
         long now = services.federation.nanos();
@@ -328,7 +336,7 @@ final class DomainLink {
      * is in progress, or this node is still holding back stanzas for the link.
      */
     boolean handOver() {
-        return sender == null ? holds > 0 || !forwarder.isEmpty() : sender.handOver();
+        return sender == null ? holds > 0 || !forwarder.isEmpty() || !buffer.isEmpty() : sender.handOver();
     }
 
     /**
@@ -443,6 +451,9 @@ final class DomainLink {
         StanzaError error = StanzaError.of(
                 StanzaError.Condition.REMOTE_SERVER_TIMEOUT, "no node could take over the link to " + pair.remote());
         hasRequestedReplica = false;
+        if (now - relayUntilNanos >= 0) {
+            handedOverQueue = null;
+        }
         forwarder.tick(now, error);
         buffer.bounceExpired(now, error);
         if (sender == null) {
