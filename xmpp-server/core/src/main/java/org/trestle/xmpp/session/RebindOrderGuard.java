@@ -2,7 +2,9 @@ package org.trestle.xmpp.session;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
@@ -26,6 +28,9 @@ public final class RebindOrderGuard {
 
     /** The highest sequence number seen for each sequence ID. */
     private final Map<String, Integer> highestNumbers = new HashMap<>();
+
+    /** The senders of the messages that have arrived from the log. */
+    private final Set<Jid> logSenders = new HashSet<>();
 
     private final long expiryNanos;
 
@@ -74,6 +79,18 @@ public final class RebindOrderGuard {
             highestNumbers.put(sequenceId, number);
         }
         return false;
+    }
+
+    /** Records an archived message, which has neither a hop count nor a sequence number. */
+    public void deliveredFromLog(Message message) {
+        if (message.from() != null && logSenders.size() < MAX_SENDERS) {
+            logSenders.add(message.from());
+        }
+    }
+
+    /** Returns whether a later archived message may have overtaken a stanza that the previous session's node forwards. */
+    public boolean mayBeBehindLog(Stanza stanza, int hops) {
+        return hops > 1 && logSenders.contains(stanza.from());
     }
 
     boolean isExpired(long now) {

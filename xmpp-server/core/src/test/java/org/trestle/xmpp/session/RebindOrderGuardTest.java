@@ -25,6 +25,15 @@ final class RebindOrderGuardTest {
     }
 
     @Test
+    void onlyAForwardedStanzaMayBeBehindItsSendersArchivedMessage() {
+        assertFalse(guard.mayBeBehindLog(LIVE, 2));
+        guard.deliveredFromLog(LIVE);
+        assertTrue(guard.mayBeBehindLog(LIVE, 2));
+        assertFalse(guard.mayBeBehindLog(LIVE, 1));
+        assertFalse(guard.mayBeBehindLog(Message.of(Message.Type.CHAT, ALICE, BOB), 2));
+    }
+
+    @Test
     void aReroutedMessageDoesNotOvertakeOneThatWasBufferedDuringTheFailover() {
         assertFalse(guard.isOvertaken(DELAYED, 2));
         assertFalse(guard.isOvertaken(LIVE, 3));

@@ -21,6 +21,7 @@ import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
+import org.trestle.xmpp.session.RebindOrderGuard;
 import org.trestle.xmpp.session.SessionLifecycle;
 
 /**
@@ -123,6 +124,10 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
             Priority sender,
             boolean copy) {
         beforeDelivery.accept(session, index);
+        RebindOrderGuard guard = session.rebindGuard();
+        if (guard != null) {
+            guard.deliveredFromLog(message);
+        }
         Endpoint.Delivery result = session.deliverFromLog(message, new LogPosition(index, 0), source, copy, sender);
         if (result == Endpoint.Delivery.ACCEPTED) {
             meters.count(RouteOutcome.DELIVERED);

@@ -229,7 +229,9 @@ public final class StanzaDispatcher {
             boolean isLate = guard.isResentLate(envelope.session(), envelope.sequenceNumber());
             if (stanza instanceof Message message && (isLate || envelope.hops() > 1)) {
                 stanza = UndeliveredStanzaPolicy.withDelayStamp(message, session.since());
-            } else if (isLate && stanza instanceof Iq iq && iq.isRequest()) {
+            } else if (stanza instanceof Iq iq
+                    && iq.isRequest()
+                    && (isLate || guard.mayBeBehindLog(iq, envelope.hops()))) {
                 overtaken(recipient, stanza);
                 return;
             }
