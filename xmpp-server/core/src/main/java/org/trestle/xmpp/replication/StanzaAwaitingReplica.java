@@ -16,8 +16,8 @@ import org.trestle.xmpp.sm.UnacknowledgedQueue;
  */
 record StanzaAwaitingReplica(UnacknowledgedQueue.SentStanza sent, String sender, int sequenceNumber) {
     /**
-     * Returns the stanzas in arrival order, except that each sender's stanzas are sorted by sequence number. A stanza
-     * can arrive after a later one from the same sender if the session's previous node had to forward it.
+     * Returns the stanzas in arrival order, except that a late stanza moves ahead of its sender's stanzas with a higher
+     * sequence number. No stanza moves back, where it could fall behind a later one from the log. A stanza can arrive after a later one from the same sender if the session's previous node had to forward it.
      */
     static List<StanzaAwaitingReplica> inOrder(List<StanzaAwaitingReplica> arrived) {
         Map<String, Queue<StanzaAwaitingReplica>> bySender = new HashMap<>();
@@ -32,10 +32,14 @@ record StanzaAwaitingReplica(UnacknowledgedQueue.SentStanza sent, String sender,
         }
         List<StanzaAwaitingReplica> all = new ArrayList<>(arrived.size());
         for (StanzaAwaitingReplica each : arrived) {
-            all.add(
-                    each.sequenceNumber == 0
-                            ? each
-                            : Objects.requireNonNull(bySender.get(each.sender)).remove());
+            if (each.sequenceNumber == 0) {
+                all.add(each);
+                continue;
+            }
+            Queue<StanzaAwaitingReplica> pending = Objects.requireNonNull(bySender.get(each.sender));
+            while (!pending.isEmpty() && pending.element().sequenceNumber - each.sequenceNumber <= 0) {
+                all.add(pending.remove());
+            }
         }
         return all;
     }

@@ -20,11 +20,11 @@ final class StanzaAwaitingReplicaTest {
         assertEquals(
                 List.of(
                         of("a", 5),
+                        of("a", 6),
+                        of("a", 7),
                         of("", 0),
                         of("b", Integer.MAX_VALUE),
-                        of("a", 6),
-                        of("b", Integer.MIN_VALUE),
-                        of("a", 7)),
+                        of("b", Integer.MIN_VALUE)),
                 StanzaAwaitingReplica.inOrder(List.of(
                         of("a", 7),
                         of("", 0),
@@ -32,5 +32,13 @@ final class StanzaAwaitingReplicaTest {
                         of("a", 5),
                         of("b", Integer.MAX_VALUE),
                         of("a", 6))));
+    }
+
+    /** The stanza without a number is an archived message that the sender has sent after its sixth stanza. */
+    @Test
+    void aLateStanzaDoesNotPushAnotherBehindOneFromTheLog() {
+        assertEquals(
+                List.of(of("a", 4), of("a", 5), of("a", 6), of("", 0)),
+                StanzaAwaitingReplica.inOrder(List.of(of("a", 5), of("a", 6), of("", 0), of("a", 4))));
     }
 }
