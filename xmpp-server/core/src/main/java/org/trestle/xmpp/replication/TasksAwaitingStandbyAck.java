@@ -24,6 +24,12 @@ final class TasksAwaitingStandbyAck {
      */
     private static final int MAX_CHECKS_WITHOUT_ACK = 25;
 
+    /**
+     * The number of periodic checks for which this node waits even for a silent standby. The silence may include the pause
+     * between two heartbeats, so it does not show that the standby has failed.
+     */
+    private static final int MIN_CHECKS_WITHOUT_ACK = 3;
+
     private final Executor loop;
     private final Timers timers;
     private final BooleanSupplier isStandbyResponsive;
@@ -82,7 +88,9 @@ final class TasksAwaitingStandbyAck {
     }
 
     private void check(long before) {
-        if (completed != before || (++checks < MAX_CHECKS_WITHOUT_ACK && isStandbyResponsive.getAsBoolean())) {
+        if (completed != before
+                || ++checks < MIN_CHECKS_WITHOUT_ACK
+                || (checks < MAX_CHECKS_WITHOUT_ACK && isStandbyResponsive.getAsBoolean())) {
             scheduleCheck();
             return;
         }
