@@ -357,7 +357,9 @@ final class Faults {
                         cluster.nodes().stream().filter(lost::contains).toList();
                 out = losers.isEmpty() ? cluster.nodes() : losers;
             }
-            out.forEach(node -> recordOutage(kind, node, beginMicros));
+            for (SimNode node : out) {
+                recordOutage(isCrash && !crashing.contains(node) ? Kind.SITE_ISOLATION : kind, node, beginMicros);
+            }
             site.forEach(node -> history.record("operator", node, EventType.ENDS, kind.name()));
             workload.burst(world.chance(50) ? 20 : 500);
             pending--;

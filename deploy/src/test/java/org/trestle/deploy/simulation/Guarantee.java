@@ -88,7 +88,7 @@ final class Guarantee {
         boolean isLateMove =
                 haveCommitsTimedOut && returned.argument(2).matches(".*(cannot-be-reached|in-flight;-try-again).*");
         // A node that stops returns the stanzas of a link that no other node could claim in time.
-        boolean isLateClaim = (haveCommitsTimedOut || hasStoppedWhileCutOff())
+        boolean isLateClaim = (haveCommitsTimedOut || hasStoppedDuringFailure())
                 && returned.argument(2).contains("this-server-is-stopping");
         return isCommitFailure
                 || isLateClaim
@@ -98,12 +98,11 @@ final class Guarantee {
                 || (send.argument(0).equals(Workload.ROOM) && hasLostSession(send.actor()));
     }
 
-    private boolean hasStoppedWhileCutOff() {
+    private boolean hasStoppedDuringFailure() {
         return outages.stream()
                 .filter(stop -> stop.kind() == Faults.Kind.UPGRADE)
                 .anyMatch(stop -> outages.stream()
-                        .anyMatch(cut -> Faults.Kind.OF_SITE.contains(cut.kind())
-                                && cut.overlaps(stop.fromMicros(), stop.toMicros())));
+                        .anyMatch(other -> other.isFailure() && other.overlaps(stop.fromMicros(), stop.toMicros())));
     }
 
     private @Nullable String exception(Finding finding) {
