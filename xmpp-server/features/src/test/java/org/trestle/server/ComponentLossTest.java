@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
@@ -103,6 +104,22 @@ final class ComponentLossTest {
         expect(cluster.node(1).component("cb1"), 1, 1);
         pass(2);
         assertEquals(1, ArchiveFixture.await(acknowledged));
+    }
+
+    @Test
+    void aStoppingNodeOmitsAWaitingStanzaFromItsFinalAcknowledgement() throws Exception {
+        alice.enable(true, 0);
+        cluster.node(0).component("cb1");
+        cluster.settleAll();
+        cluster.kill(cluster.node(0));
+        cluster.declareLost(cluster.node(0));
+        write(alice, 1, 1);
+        cluster.settleAll();
+        Supplier<Integer> finalCount = alice.management()::finalCount;
+        assertEquals(1, alice.on(finalCount));
+
+        cluster.node(2).core.close("the node stops", true);
+        assertEquals(0, alice.on(finalCount));
     }
 
     @ParameterizedTest

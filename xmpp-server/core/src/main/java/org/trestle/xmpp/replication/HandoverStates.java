@@ -8,6 +8,7 @@ import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
+import org.trestle.xmpp.sm.ResumableStream;
 
 /** Provides the state of the sessions that have moved away from this node, by the ID of the move. Thread-safe. */
 final class HandoverStates {
@@ -58,6 +59,10 @@ final class HandoverStates {
             return;
         }
         SessionReplica replica = SessionReplicaConverter.capture(session, router);
+        // The new node reports this count at once. If both nodes then fail with their site, the client resumes from
+        // this
+        // node's replica, whose count must not be lower.
+        replica.handled(ResumableStream.of(session).inbound().safe());
         session.closeAfterMigration();
         provide(moveId, replica, committed);
     }

@@ -270,10 +270,20 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     @Override
     public void sendWhenReplicated(Stanza stanza) {
-        UnreplicatedStanzas queue = withheld == null ? new UnreplicatedStanzas(stream::sendNow) : withheld;
+        UnreplicatedStanzas queue = withheld == null ? new UnreplicatedStanzas(this::sendUnlessSuperseded) : withheld;
         withheld = queue;
         queue.add(stanza);
         replicator.whenReplicated(session, queue);
+    }
+
+    /**
+     * A node that has been declared lost has no standby, and so releases all withheld stanzas. The replica from which the
+     * session continues lacks them, and the client would receive them twice.
+     */
+    private void sendUnlessSuperseded(Stanza stanza) {
+        if (!session.willResend()) {
+            stream.sendNow(stanza);
+        }
     }
 
     @Override

@@ -189,7 +189,12 @@ final class SessionMigration implements RemoteResumption {
                 .thenCompose(moved -> moved.isEmpty()
                         ? CompletableFuture.completedFuture(null)
                         : now.replica.thenApply(replica -> (Runnable) () -> SessionReplicaConverter.restore(
-                                session, replica, moved.get(), acknowledged, sessions.sessionContext())))
+                                session,
+                                replica,
+                                moved.get(),
+                                acknowledged,
+                                sessions.sessionContext(),
+                                cluster.level())))
                 // Queued behind the registration on the loop. Otherwise a change of standby could miss the session.
                 .whenComplete((restore, failed) -> session.runLater(() -> {
                     incoming.remove(session.id());

@@ -500,6 +500,10 @@ final class SessionReplica {
         return handled;
     }
 
+    void handled(int count) {
+        handled = count;
+    }
+
     int acknowledged() {
         return acknowledged;
     }

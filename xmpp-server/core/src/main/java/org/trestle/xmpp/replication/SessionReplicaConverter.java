@@ -5,12 +5,14 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.SessionAttribute;
 import org.trestle.xmpp.session.SessionAttributes;
 import org.trestle.xmpp.session.SessionContext;
 import org.trestle.xmpp.session.SessionLifecycle;
+import org.trestle.xmpp.sm.ReplicatedSentCount;
 import org.trestle.xmpp.sm.ResumableStream;
 
 /** Converts between a live session and its {@link SessionReplica}. Methods with a session run on its event loop. */
@@ -67,13 +69,15 @@ final class SessionReplicaConverter {
      *
      * @param binding the session's directory entry after the move
      * @param acknowledged the number of stanzas that the client reports as received, or null if it is not connected
+     * @param level the cluster's feature level
      */
     static void restore(
             ClientSession session,
             SessionReplica replica,
             Binding binding,
             @Nullable Integer acknowledged,
-            SessionContext context) {
+            SessionContext context,
+            int level) {
         SessionState state = replica.state();
         Set<String> entries = new HashSet<>(state.attributes());
         session.query(ResumableStream.resumedQuery(SessionUrlParameterCodec.remove(entries), session.query()));
@@ -88,12 +92,18 @@ final class SessionReplicaConverter {
         Integer clientCount = isSuspended(session) ? null : acknowledged;
         ResumableStream stream = ResumableStream.of(session);
         stream.inbound().restore(state.uncounted(), replica.handled(), replica.committed());
-        stream.unacknowledged()
+        int replicated = stream.unacknowledged()
                 .restore(
                         replica.acknowledged(),
                         replica.unacknowledged(),
-                        clientCount,
                         context.endpoint().timers().now());
+        // An earlier release would pass the count on without ever forgetting it.
+        if (clientCount != null || level >= Cluster.LEVEL_VERIFIED_DATA) {
+            ReplicatedSentCount.remember(session, replicated);
+        }
+        if (clientCount != null) {
+            ReplicatedSentCount.apply(session, clientCount);
+        }
         ReplicaWriter.of(session).restore(replica);
         session.continueOrderAfterMove();
         stream.enableRestored(Duration.ofSeconds(state.resumptionSeconds()), clientCount != null);

@@ -358,6 +358,11 @@ public final class ClientSession extends Endpoint {
         });
     }
 
+    /** Returns false while this node is stopping or has no quorum. Thread-safe. */
+    public boolean isNodeAcceptingSessions() {
+        return sessions.accepting();
+    }
+
     /** Keeps the client's next stanzas behind those that it has sent on the session's previous node. */
     public void continueOrderAfterMove() {
         order.continueFromOtherNode();

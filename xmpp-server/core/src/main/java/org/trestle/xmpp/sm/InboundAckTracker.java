@@ -157,6 +157,11 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         return delivered;
     }
 
+    /** Returns the highest count that the client may be sent, because the standby has it. */
+    public int safe() {
+        return safe;
+    }
+
     /**
      * Returns whether all stanzas received so far have been handled and their count has been replicated. The client
      * then has nothing to resend if the session continues on another node.

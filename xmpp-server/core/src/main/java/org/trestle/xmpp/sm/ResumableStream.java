@@ -142,6 +142,15 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         return isEnabled() ? inbound.handled() : 0;
     }
 
+    /** A stanza that is still buffered on a stopping node may be lost with it, so its client must resend it. */
+    @Override
+    public int finalCount() {
+        boolean mayLoseStanza = isResumable()
+                && !session.isNodeAcceptingSessions()
+                && shared.failover().awaitForwarded(session.sequenceId(), inbound.sequenceNumber()) != null;
+        return mayLoseStanza ? inbound.delivered() : handled();
+    }
+
     @Override
     public void whenDurable(IntConsumer task) {
         inbound.whenSafe(task);
@@ -444,6 +453,9 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         }
         if (session.isClosed() || !isResumable()) {
             return new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, handled());
+        }
+        if (ReplicatedSentCount.apply(session, acknowledged)) {
+            replication.start();
         }
         StreamError error = acknowledged(acknowledged);
         return error == null ? null : new ResumeResult.Broken(error);

@@ -6,7 +6,6 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
@@ -126,25 +125,29 @@ public final class UnacknowledgedQueue {
     }
 
     /**
-     * Restores the queue of a migrated session.
+     * Restores the queue of a migrated session, and returns the number of stanzas that its previous node had reported as
+     * sent. The stanzas that the standby has computed from the Raft log follow those; see {@link SentStanza#fromLog}.
      *
      * @param count the number of acknowledged stanzas, according to the replica
-     * @param clientCount the number of received stanzas that the client reports, or null if it is not connected. It may
-     *     exceed the number in the replica, if the failed node sent stanzas that it could no longer replicate. Stanzas
-     *     that the standby computed from the Raft log stay queued regardless of this count; see
-     *     {@link SentStanza#fromLog}.
      * @param now the send time to record for the stanzas that were computed from the log
      */
-    public void restore(int count, List<SentStanza> sent, @Nullable Integer clientCount, Instant now) {
+    public int restore(int count, List<SentStanza> sent, Instant now) {
         acknowledged = count;
         sent.stream().filter(each -> !each.isFromLog()).forEach(this::add);
-        if (clientCount != null && !acknowledge(clientCount) && clientCount - acknowledged > queue.size()) {
-            drain();
-            acknowledged = clientCount;
-        }
+        int replicated = sent();
         sent.stream()
                 .filter(SentStanza::isFromLog)
                 .forEach(each -> add(new SentStanza(each.stanza, each.copy, now, 0)));
+        return replicated;
+    }
+
+    /** Applies a client's count, but keeps the stanzas beyond {@code limit}, which then follow the client's count. */
+    void acknowledgeAtMost(int limit, int clientCount) {
+        if (clientCount - limit <= 0) {
+            acknowledge(clientCount);
+        } else if (acknowledge(limit)) {
+            acknowledged = clientCount;
+        }
     }
 
     /** Removes and returns all stanzas. */

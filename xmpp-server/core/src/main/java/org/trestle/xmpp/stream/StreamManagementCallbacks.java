@@ -39,6 +39,11 @@ public interface StreamManagementCallbacks {
     /** Returns the number of the client's stanzas that the server has handled since {@link #enable}. */
     int handled();
 
+    /** Returns the count for the last acknowledgement of a stream that the server ends. */
+    default int finalCount() {
+        return handled();
+    }
+
     /**
      * Passes the current handled count to {@code task} on the event loop, once those stanzas would survive a failure of
      * this node.

@@ -42,7 +42,7 @@ final class StreamOutput {
         if (management != null && management.isEnabled()) {
             management.ending();
             if (!stream.endedByPeer()) {
-                stream.sendXml(StreamLevelXmlBuilder.acknowledgement(management.handled()));
+                stream.sendXml(StreamLevelXmlBuilder.acknowledgement(management.finalCount()));
             }
         }
     }

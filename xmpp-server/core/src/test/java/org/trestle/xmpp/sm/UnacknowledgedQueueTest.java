@@ -47,7 +47,7 @@ final class UnacknowledgedQueueTest {
 
     @Test
     void aCountOutOfRangeChangesNothing() {
-        queue.restore(5, List.of(sent("a")), null, NOW);
+        queue.restore(5, List.of(sent("a")), NOW);
         assertFalse(queue.acknowledge(7));
         assertFalse(queue.acknowledge(4));
         assertQueued("a");
@@ -56,7 +56,7 @@ final class UnacknowledgedQueueTest {
 
     @Test
     void countsWrapAround() {
-        queue.restore(-2, List.of(sent("a"), sent("b"), sent("c"), sent("d")), null, NOW);
+        queue.restore(-2, List.of(sent("a"), sent("b"), sent("c"), sent("d")), NOW);
         assertTrue(queue.acknowledge(1));
         assertQueued("d");
         assertEquals(2, queue.sent());
@@ -64,13 +64,14 @@ final class UnacknowledgedQueueTest {
 
     @Test
     void restoringAppliesTheCountOfTheClient() {
-        queue.restore(10, List.of(sent("a"), sent("b")), 11, NOW);
+        queue.acknowledgeAtMost(queue.restore(10, List.of(sent("a"), sent("b")), NOW), 11);
         assertQueued("b");
     }
 
     @Test
     void aClientAheadOfTheReplicaStillGetsTheStanzasThatOnlyTheStandbyReadFromTheLog() {
-        queue.restore(10, List.of(sent("a"), SentStanza.fromLog(stanza("room"), true)), 14, NOW);
+        int replicated = queue.restore(10, List.of(sent("a"), SentStanza.fromLog(stanza("room"), true)), NOW);
+        queue.acknowledgeAtMost(replicated, 14);
         assertQueued("room");
         assertEquals(15, queue.sent());
         assertEquals(NOW, queue.all().get(0).at());
