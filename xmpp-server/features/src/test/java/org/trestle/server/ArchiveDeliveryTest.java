@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
@@ -299,6 +300,25 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
 
         Peer again = cluster.node(2).client("bob", "b").available(0);
         assertEquals(List.of(idBy(BOB, again.expectMessage("late"))), archivedIds(again));
+    }
+
+    @Test
+    void aFailedCommitOfALateOfflineCopyIsRetried() throws Exception {
+        NodeId sending = cluster.node(0).id;
+        cluster.log().stall(sending);
+        alice.chat(bob.jid, "late");
+        FederatedNetwork.awaitCondition(
+                "the message is submitted", () -> cluster.log().held(sending) > 0);
+        bobLeaves();
+        Runnable apply = cluster.log().commitBeforeSubmitterApplies(sending);
+        cluster.log().stall(sending);
+        apply.run();
+        FederatedNetwork.awaitCondition(
+                "the copy is submitted", () -> cluster.log().held(sending) > 0);
+        cluster.log().failHeld(sending);
+        alice.expectNothing();
+
+        cluster.node(2).client("bob", "b").available(0).expectMessage("late");
     }
 
     @Test

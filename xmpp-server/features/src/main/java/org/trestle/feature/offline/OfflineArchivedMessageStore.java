@@ -9,10 +9,12 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.xmpp.feature.ArchivedOfflineMessageSink;
 import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 
 /**
  * Stores the offline copies of archived messages in the {@link OfflineStore}, under the same limits as other offline
@@ -24,6 +26,8 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
      * contain the message three times: for the sender's archive, for the recipient's archive, and as the offline copy.
      */
     private static final int MAX_ATOMIC_PAYLOAD_BYTES = 128 * 1024;
+
+    private static final int MAX_ATTEMPTS = 3;
 
     private final FeatureContext context;
     private final OfflineStore store;
@@ -46,10 +50,24 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
     @Override
     public CompletionStage<?> add(BareJid account, Message message) {
         String id = OfflineFeature.stanzaId(message, account);
-        CompletionStage<?> added = id == null || message.payload().length > OfflineLimits.MAX_PAYLOAD_BYTES
-                ? null
-                : store.add(account, id, copyOf(message), null);
-        return added == null ? CompletableFuture.completedFuture(null) : added;
+        return id == null || message.payload().length > OfflineLimits.MAX_PAYLOAD_BYTES
+                ? CompletableFuture.completedFuture(null)
+                : add(account, id, copyOf(message), MAX_ATTEMPTS);
+    }
+
+    /** Retries a commit that has had no effect. No error reaches the sender, because the message is in the archive. */
+    private CompletionStage<Tables.Outcome> add(BareJid account, String id, OfflineMessage copy, int attempts) {
+        CompletionStage<Tables.Outcome> added = store.add(account, id, copy, null);
+        if (added == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return context.services()
+                .cluster()
+                .tables()
+                .awaitOutcome(added)
+                .exceptionallyCompose(failed -> attempts == 1 || CommitFailureStanzaErrors.isStateFull(failed)
+                        ? CompletableFuture.failedFuture(failed)
+                        : add(account, id, copy, attempts - 1));
     }
 
     private OfflineMessage copyOf(Message message) {
