@@ -151,6 +151,9 @@ final class Guarantee {
         if (isOrder && isOvertakenInFailover(finding, recipient)) {
             return "order during a failover";
         }
+        if (isOrder && recipient.equals(Workload.REMOTE_USER) && suffersDoubleFailure(sender)) {
+            return "double failure"; // The link's former owner resends what its standbys have missed.
+        }
         if (isOrder && isResentAfterError(send)) {
             return "resent after an error";
         }

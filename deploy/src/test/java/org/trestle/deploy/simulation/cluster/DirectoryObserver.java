@@ -1,14 +1,31 @@
 package org.trestle.deploy.simulation.cluster;
 
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.Row;
 import org.trestle.deploy.simulation.runtime.World;
 
-/** Records the moves of sessions. It also traces their failovers, as one node applies them. */
+/** Records the moves of sessions. It also traces their failovers and the owners of links, as one node applies them. */
 record DirectoryObserver(World world, SimCluster cluster, Cluster node) implements ClusterSessionDirectory.Listener {
     static void install(SimCluster cluster, Cluster node) {
         node.directory().listen(new DirectoryObserver(cluster.world, cluster, node));
+        World world = cluster.world;
+        node.tables()
+                .watch(
+                        "federation-links",
+                        (before, after) -> world.trace(() -> world.loop() + " applies: the link " + describe(after)));
+    }
+
+    /** Describes a row of {@code LinkOwnerNodeStore}, which ends with the owner's ID and a flag. */
+    private static String describe(@Nullable Row owner) {
+        if (owner == null) {
+            return "is released";
+        }
+        byte[] value = owner.value();
+        return "belongs to node " + (char) value[value.length - 2]
+                + (value[value.length - 1] == 0 ? ", without a replica" : "");
     }
 
     private void trace(String event, Binding session) {
