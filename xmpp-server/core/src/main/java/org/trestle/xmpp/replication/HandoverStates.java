@@ -59,9 +59,8 @@ final class HandoverStates {
             return;
         }
         SessionReplica replica = SessionReplicaConverter.capture(session, router);
-        // The new node reports this count at once. If both nodes then fail with their site, the client resumes from
-        // this
-        // node's replica, whose count must not be lower.
+        // The new node reports this count at once. If both nodes then fail with their site, the client
+        // resumes from this node's replica, whose count must not be lower.
         replica.handled(ResumableStream.of(session).inbound().safe());
         session.closeAfterMigration();
         provide(moveId, replica, committed);

@@ -65,7 +65,9 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
                 .cluster()
                 .tables()
                 .awaitOutcome(added)
-                .exceptionallyCompose(failed -> attempts == 1 || CommitFailureStanzaErrors.isStateFull(failed)
+                .exceptionallyCompose(failed -> attempts == 1
+                                || CommitFailureStanzaErrors.isStateFull(failed)
+                                || !context.services().accounts().exists(account.toString())
                         ? CompletableFuture.failedFuture(failed)
                         : add(account, id, copy, attempts - 1));
     }
