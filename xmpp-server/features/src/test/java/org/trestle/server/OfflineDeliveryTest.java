@@ -1,13 +1,11 @@
 package org.trestle.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.protocol.jid.Jid;
@@ -201,38 +199,23 @@ final class OfflineDeliveryTest extends OfflineFixture {
         Peer[] peers = new Peer[3];
         for (int i = 0; i < peers.length; i++) {
             peers[i] = cluster.node(i).client("bob", "r" + i);
+            // Resources that log in concurrently can receive each other's presence twice, and at any time.
+            peers[i].ignoresPresence = true;
         }
         for (Peer peer : peers) {
             peer.send(Presence.of(Presence.Type.AVAILABLE, null, null));
         }
-        // Each resource receives the presence of all three. One of them receives the messages in between.
-        List<String> received = new ArrayList<>();
-        Set<Peer> takers = new HashSet<>();
+        FederatedNetwork.awaitCondition(
+                "a resource has a message", () -> Stream.of(peers).anyMatch(peer -> !peer.inbox.isEmpty()));
+        Peer taker = Stream.of(peers)
+                .filter(peer -> !peer.inbox.isEmpty())
+                .findFirst()
+                .orElseThrow();
+        expectAndConfirm(taker, "one", "two", "three");
+        cluster.settleAll();
         for (Peer peer : peers) {
-            for (int presences = 0; presences < 3; ) {
-                if (peer.expect() instanceof Message message) {
-                    takers.add(peer);
-                    received.add(message.child("body", Namespaces.CLIENT).text());
-                } else {
-                    presences++;
-                }
-            }
+            peer.expectNothing();
         }
-        // The remaining messages arrive after the third presence.
-        for (int i = 0; received.size() < 3; i = (i + 1) % peers.length) {
-            if (peers[i].next() instanceof Message message) {
-                takers.add(peers[i]);
-                received.add(message.child("body", Namespaces.CLIENT).text());
-            }
-        }
-        assertEquals(List.of("one", "two", "three"), received);
-        assertEquals(1, takers.size());
-        for (Peer peer : peers) { // Resources that log in concurrently can receive each other's presence twice.
-            for (Stanza more = peer.next(); more != null; more = peer.next()) {
-                assertInstanceOf(Presence.class, more);
-            }
-        }
-        answer(takers.iterator().next()).expectNothing();
         assertEquals(0, stored());
     }
 

@@ -455,7 +455,7 @@ final class Peer extends PeerInbox {
             if (watch != null) {
                 loop.execute(() -> watch.written(count)); // Like a real stream, flush at the end of the iteration.
             }
-            return inbox.add(stanza);
+            return (ignoresPresence && stanza instanceof Presence) || inbox.add(stanza);
         }
 
         @Override

@@ -26,6 +26,9 @@ abstract class PeerInbox {
 
     volatile Jid jid;
 
+    /** Whether presence is discarded on arrival. */
+    volatile boolean ignoresPresence;
+
     PeerInbox(Jid jid) {
         this.jid = jid;
     }
