@@ -97,7 +97,11 @@ public enum LimitedRate {
             "Requests of a principal to Jitsi Meet's services, such as polls. Each counts as its size, 1 KiB and the meeting's largest record, which it may rewrite. Each class of free identities may use four times as much.",
             "`resource-constraint`."),
 
-    // The store and federation.
+    // Rooms, the store and federation.
+    LARGE_ROOM_STANZA_BYTES(
+            new RateLimit(4L << 20, Duration.ofSeconds(32)),
+            "Bytes above 8 KiB in the stanzas that a local principal sends to rooms. Each class of free identities may send four times as much.",
+            "The node pauses reading from the session. If the pause would exceed 10 s, the stanza gets `resource-constraint`."),
     STORE_READ_BYTES(
             new RateLimit(16L << 20, Duration.ofSeconds(2)),
             "Data that the requests of a principal load from the store; a read counts as at least 4 KiB. For free identities, the rest of a read counts 16 times, and each class may load four times as much.",

@@ -320,14 +320,14 @@ final class RoomQuotaTest extends RoomBudgetFixture {
                 Message.Type.GROUPCHAT,
                 null,
                 room("r"),
-                Element.of("x", "urn:test").text("s".repeat(60_000)).build());
+                Element.of("x", "urn:test").text("s".repeat(8_000)).build()); // Too small for the rate limit.
         long limit = LimitedResource.ROOM_REQUESTS.heapBytes();
         EventLoop loop = visitor.endpoint().loop();
         CompletableFuture<Double> peak = new CompletableFuture<>();
 
         // All stanzas arrive in one turn of the loop, before the first of them is committed.
         loop.execute(() -> {
-            for (long sent = 0; sent < limit; sent += 60_000) {
+            for (long sent = 0; sent < limit; sent += 8_000) {
                 visitor.send(large);
             }
             loop.execute(() -> {

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.endpoint;
 
 import io.netty.channel.EventLoop;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
@@ -324,6 +325,11 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
      */
     public final void pending(Stanza request, CompletionStage<?> done) {
         pending.add(request, done);
+    }
+
+    /** Stops reading from a peer that has exceeded a rate limit. Runs on the endpoint's event loop. */
+    public final void pauseReadingFor(Duration time) {
+        pending.pauseFor(time);
     }
 
     final void updateReading() {

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.endpoint;
 
+import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.budget.BudgetShares;
 import org.trestle.cluster.budget.Principal;
@@ -8,8 +9,8 @@ import org.trestle.protocol.stanza.Stanza;
 
 /**
  * Counts the stanzas from one endpoint that are waiting for the cluster to commit a change, and pauses reading from the
- * endpoint while there are too many. Unlike a {@link Backpressure} pause, this pause has no time limit, because only
- * the endpoint's own requests cause it. Confined to the event loop of the endpoint.
+ * endpoint while there are too many, or while it exceeds a rate limit. Unlike a {@link Backpressure} pause, this pause
+ * has no time limit, because only the endpoint's own requests cause it. Confined to the event loop of the endpoint.
  */
 final class InFlightCommitLimiter {
     private static final int MAX_REQUESTS = 64;
@@ -22,6 +23,7 @@ final class InFlightCommitLimiter {
     private final BudgetShares shares;
     private int requests;
     private long bytes;
+    private int timedPauses;
     private boolean full;
 
     InFlightCommitLimiter(Endpoint endpoint, BudgetShares shares) {
@@ -44,16 +46,27 @@ final class InFlightCommitLimiter {
         }));
     }
 
-    /**
-     * Returns whether reading from the endpoint must pause, because its pending requests are too many or use too much
-     * memory.
-     */
+    void pauseFor(Duration time) {
+        timedPauses++;
+        update();
+        endpoint.context()
+                .timers()
+                .after(
+                        time,
+                        () -> endpoint.onLoop(() -> {
+                            timedPauses--;
+                            update();
+                        }));
+    }
+
+    /** Returns whether reading from the endpoint must pause. */
     boolean isFull() {
         return full;
     }
 
     private void update() {
-        boolean now = requests >= MAX_REQUESTS
+        boolean now = timedPauses > 0
+                || requests >= MAX_REQUESTS
                 || bytes >= MAX_BYTES
                 || (requests > 0
                         && !(shares.budget().admits(0, Priority.UNAUTHENTICATED)

@@ -11,6 +11,7 @@ import org.trestle.cluster.budget.BackgroundTaskHealth;
 import org.trestle.cluster.budget.RequestCost;
 import org.trestle.cluster.time.Timers;
 import org.trestle.feature.muc.commit.JoinScheduler;
+import org.trestle.feature.muc.commit.LargeStanzaRateLimiter;
 import org.trestle.feature.muc.commit.RoomBacklogLimiter;
 import org.trestle.feature.muc.commit.RoomCommitter;
 import org.trestle.feature.muc.delivery.RoomBroadcaster;
@@ -101,7 +102,12 @@ public final class MucFeature implements Feature {
         RoomBroadcaster broadcaster =
                 new RoomBroadcaster(store, context.services().endpoints(), context.route(), delivery);
         RoomCommitter committer = new RoomCommitter(
-                log, router, delivery.commits(), writer, new RoomBacklogLimiter(featureServices.registry()));
+                log,
+                router,
+                delivery.commits(),
+                writer,
+                new RoomBacklogLimiter(featureServices.registry()),
+                new LargeStanzaRateLimiter(timers::nanos));
         ReservedNicknames names = new ReservedNicknames(cluster.tables());
         RemoteOccupantLimiter remoteOccupants = new RemoteOccupantLimiter(store, delivery.federation());
         RoomPresenceHandler presenceHandler = new RoomPresenceHandler(store, names, remoteOccupants);

@@ -50,6 +50,7 @@ public final class RoomCommitter {
     private final CommitBatcher batcher;
     private final QuotaCheckingRoomWriter writer;
     private final RoomBacklogLimiter backlog;
+    private final LargeStanzaRateLimiter rate;
     private final AtomicInteger inFlight = new AtomicInteger();
 
     public RoomCommitter(
@@ -57,7 +58,9 @@ public final class RoomCommitter {
             StanzaRouter router,
             CommitBatcher batcher,
             QuotaCheckingRoomWriter writer,
-            RoomBacklogLimiter backlog) {
+            RoomBacklogLimiter backlog,
+            LargeStanzaRateLimiter rate) {
+        this.rate = rate;
         this.writer = writer;
         this.backlog = backlog;
         this.log = log;
@@ -65,8 +68,9 @@ public final class RoomCommitter {
         this.batcher = batcher;
     }
 
-    /** Throws if the stanza does not fit into this node's backlog of room requests. */
+    /** Throws if the stanza exceeds its sender's rate, or does not fit into this node's backlog of room requests. */
     public void admit(Stanza stanza, Endpoint sender) throws RoomException {
+        rate.admit(stanza, sender);
         backlog.admit(stanza, sender);
     }
 
