@@ -34,10 +34,16 @@ final class MigrationConsole implements AutoCloseable {
     private final CommandDispatcher commands;
 
     MigrationConsole() throws Exception {
+        this(64 << 20);
+    }
+
+    MigrationConsole(long importMemoryBytes) throws Exception {
         ClusterWideSettingsStore settings = new ClusterWideSettingsStore(node.tables);
         await(settings.domain(TestCluster.DOMAIN));
-        commands = new CommandDispatcher(new MigrationCommands(new MigrationDependencies(
-                        node, node.accounts, settings, node.store, cluster.timers, new SecureRandom()))
+        commands = new CommandDispatcher(new MigrationCommands(
+                        new MigrationDependencies(
+                                node, node.accounts, settings, node.store, cluster.timers, new SecureRandom()),
+                        importMemoryBytes)
                 .commands());
     }
 
@@ -51,6 +57,15 @@ final class MigrationConsole implements AutoCloseable {
 
     /** Runs a command, which must succeed, and returns its output. */
     String run(String line) throws IOException {
+        return run(line, true);
+    }
+
+    /** Runs a command, which must fail, and returns its output. */
+    String refused(String line) throws IOException {
+        return run(line, false);
+    }
+
+    private String run(String line, boolean succeeds) throws IOException {
         StringBuilder output = new StringBuilder();
         int exit = commands.run(new CommandLineInvocation("xmpp", List.of(line.split(" "))), new Terminal() {
             @Override
@@ -100,7 +115,7 @@ final class MigrationConsole implements AutoCloseable {
                 throw new UnsupportedOperationException();
             }
         });
-        assertEquals(0, exit, output::toString);
+        assertEquals(succeeds, exit == 0, output::toString);
         return output.toString();
     }
 

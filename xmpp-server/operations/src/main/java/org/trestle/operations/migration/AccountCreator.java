@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 import org.trestle.auth.accounts.Account;
 import org.trestle.auth.accounts.AccountImportExport;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.operations.migration.source.ImportMemory;
 import org.trestle.operations.migration.source.ImportedAccount;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
@@ -17,6 +18,7 @@ final class AccountCreator {
     private final Accounts accounts;
     private final AccountImportExport credentials;
     private final MigrationReport report;
+    private final ImportMemory memory;
     private final boolean dryRun;
     private final boolean ignoreUnknown;
     private final List<ImportedAccount> batch = new ArrayList<>();
@@ -24,7 +26,13 @@ final class AccountCreator {
     /** The accounts that a dry run would have created. */
     private final Set<String> previewed = new HashSet<>();
 
-    AccountCreator(MigrationDependencies services, MigrationReport report, boolean dryRun, boolean ignoreUnknown) {
+    AccountCreator(
+            MigrationDependencies services,
+            MigrationReport report,
+            ImportMemory memory,
+            boolean dryRun,
+            boolean ignoreUnknown) {
+        this.memory = memory;
         this.accounts = services.accounts();
         this.credentials = services.credentials();
         this.report = report;
@@ -60,6 +68,9 @@ final class AccountCreator {
                 }
             } else {
                 reportCreated(imported.get(i), entries.get(i));
+                if (dryRun) {
+                    memory.retain(ImportMemory.ENTRY_BYTES, result.jid());
+                }
             }
         }
     }

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.operations.migration.source.ImportMemory;
 import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.ImportSource;
 import org.trestle.operations.migration.source.ImportXmlElements;
@@ -34,6 +35,7 @@ final class Importer implements ImportSink, AutoCloseable {
 
     private final MigrationDependencies services;
     private final MigrationReport report;
+    private final ImportMemory memory;
     private final boolean dryRun;
     private final Set<String> domains;
     private final AccountCreator accounts;
@@ -49,13 +51,19 @@ final class Importer implements ImportSink, AutoCloseable {
     private final Set<BareJid> unknownOwners = new HashSet<>();
 
     /** @param ignoreUnknown whether an unknown setting is assumed not to restrict its account or room */
-    Importer(MigrationDependencies services, MigrationReport report, boolean dryRun, boolean ignoreUnknown) {
+    Importer(
+            MigrationDependencies services,
+            MigrationReport report,
+            ImportMemory memory,
+            boolean dryRun,
+            boolean ignoreUnknown) {
+        this.memory = memory;
         this.services = services;
         this.report = report;
         this.dryRun = dryRun;
         this.domains = Set.copyOf(services.settings().domainNames());
-        this.accounts = new AccountCreator(services, report, dryRun, ignoreUnknown);
-        this.rooms = new RoomImport(services, report, dryRun, ignoreUnknown);
+        this.accounts = new AccountCreator(services, report, memory, dryRun, ignoreUnknown);
+        this.rooms = new RoomImport(services, report, memory, dryRun, ignoreUnknown);
         this.groups = new GroupImport(services, accounts, rooms, report, dryRun);
         this.archives = new ArchiveImport(services.store(), dryRun);
         this.records = new AccountRecordBuffer(services, report, dryRun);
@@ -71,6 +79,11 @@ final class Importer implements ImportSink, AutoCloseable {
     }
 
     @Override
+    public ImportMemory memory() {
+        return memory;
+    }
+
+    @Override
     public void attempt(Supplier<String> what, Step step) throws ConsoleException {
         ImportSink.super.attempt(what, step);
         report.progress();
@@ -80,7 +93,7 @@ final class Importer implements ImportSink, AutoCloseable {
     public void account(ImportedAccount imported) throws ConsoleException {
         BareJid account = imported.jid();
         if (!domains.contains(account.domain())) {
-            unknownOwners.add(account);
+            addUnknownOwner(account);
             skipped(
                     account + " and its data",
                     "this cluster does not serve " + account.domain()
@@ -90,12 +103,20 @@ final class Importer implements ImportSink, AutoCloseable {
         accounts.add(imported);
     }
 
+    private boolean addUnknownOwner(BareJid owner) {
+        boolean added = unknownOwners.add(owner);
+        if (added) {
+            memory.retain(2L * ImportMemory.ENTRY_BYTES, owner.toString());
+        }
+        return added;
+    }
+
     private boolean exists(BareJid account) {
         return isKnown(account, accounts.exists(account.toString()));
     }
 
     private boolean isKnown(BareJid owner, boolean known) {
-        if (!known && unknownOwners.add(owner)) {
+        if (!known && addUnknownOwner(owner)) {
             skipped("the data of " + owner, "no such account or room was imported");
         }
         return known;
@@ -233,6 +254,7 @@ final class Importer implements ImportSink, AutoCloseable {
 
     @Override
     public void group(ImportedGroup group) throws ConsoleException {
+        memory.retain(ImportMemory.ENTRY_BYTES, group.name());
         groups.add(group);
     }
 

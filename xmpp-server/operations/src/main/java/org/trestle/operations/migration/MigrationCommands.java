@@ -9,8 +9,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.zip.ZipException;
+import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.operations.migration.source.DamagedInputException;
+import org.trestle.operations.migration.source.ImportMemory;
 import org.trestle.operations.migration.source.ImportSource;
 import org.trestle.operations.migration.source.InputFiles;
 import org.trestle.runtime.console.Await;
@@ -25,13 +27,21 @@ import org.trestle.runtime.shell.UnusableFileException;
 
 /** The commands {@code xmpp import} and {@code xmpp export}. A node runs one of them at a time, which bounds their memory and threads. */
 public final class MigrationCommands implements Subsystem {
+    private static final int IMPORT_HEAP_PERCENT = 30;
     private static final String REPEAT =
             "Repeat the import afterwards: it keeps what is already imported, and creates no duplicates.";
 
     private final MigrationDependencies services;
+    private final long importMemoryBytes;
     private final Semaphore running = new Semaphore(1);
 
     public MigrationCommands(MigrationDependencies services) {
+        this(services, NodeMemory.heapPercent(IMPORT_HEAP_PERCENT));
+    }
+
+    /** @param importMemoryBytes the limit of each import's {@link ImportMemory} */
+    public MigrationCommands(MigrationDependencies services, long importMemoryBytes) {
+        this.importMemoryBytes = importMemoryBytes;
         this.services = services;
     }
 
@@ -79,7 +89,8 @@ public final class MigrationCommands implements Subsystem {
                 Objects.requireNonNullElse(services.settings().domain(), ""));
         MigrationReport report = new MigrationReport(request);
         begin();
-        try (Importer importer = new Importer(services, report, dryRun, request.has("--ignore-unknown"))) {
+        try (Importer importer = new Importer(
+                services, report, new ImportMemory(importMemoryBytes), dryRun, request.has("--ignore-unknown"))) {
             ImportSource source = ImportFormats.detect(new InputFiles(request.terminal()), request.argument(0), domain);
             try {
                 importer.run(source);
@@ -93,6 +104,12 @@ public final class MigrationCommands implements Subsystem {
             }
             return report.finish(
                     dryRun ? "checked " + source.format() + " and changed nothing" : "imported " + source.format());
+        } catch (ImportMemory.ExhaustedException exhausted) {
+            throw new ConsoleException(
+                    "the input is too large for this node: " + exhausted.getMessage()
+                            + ". Give the node a larger heap, or import one domain at a time. "
+                            + (dryRun ? "Nothing was changed." : REPEAT),
+                    exhausted);
         } catch (DamagedInputException | UnusableFileException | ZipException damaged) {
             String file = request.argument(0);
             String cause = MigrationReport.printable(

@@ -15,6 +15,7 @@ import org.trestle.feature.muc.model.RoomConfig;
 import org.trestle.feature.muc.model.RoomException;
 import org.trestle.feature.muc.store.MucServiceDomains;
 import org.trestle.feature.muc.vcard.VCardFeature;
+import org.trestle.operations.migration.source.ImportMemory;
 import org.trestle.operations.migration.source.ImportedRoom;
 import org.trestle.operations.migration.source.ImportedRoomMessage;
 import org.trestle.protocol.jid.BareJid;
@@ -35,6 +36,7 @@ final class RoomImport {
     private final Tables tables;
     private final Set<String> services;
     private final MigrationReport report;
+    private final ImportMemory memory;
     private final boolean dryRun;
     private final boolean ignoreUnknown;
     private final GroupImportExport groups;
@@ -42,7 +44,13 @@ final class RoomImport {
     /** The imported rooms by address. Their affiliations are not kept here. */
     private final Map<BareJid, Room> rooms = new HashMap<>();
 
-    RoomImport(MigrationDependencies node, MigrationReport report, boolean dryRun, boolean ignoreUnknown) {
+    RoomImport(
+            MigrationDependencies node,
+            MigrationReport report,
+            ImportMemory memory,
+            boolean dryRun,
+            boolean ignoreUnknown) {
+        this.memory = memory;
         this.transfer = node.rooms();
         this.tables = node.cluster().tables();
         this.services =
@@ -70,6 +78,14 @@ final class RoomImport {
             throw new IllegalArgumentException(
                     "a temporary room, or one with other owners, already has the address " + address);
         }
+        RoomConfig config = room.config();
+        Room.Subject subject = room.subject();
+        memory.retain(
+                ImportMemory.OBJECT_BYTES + (subject == null ? 0L : subject.content().length),
+                address.toString(),
+                config.name(),
+                config.description(),
+                config.password());
         rooms.put(address, room.with(List.copyOf(room.affiliations().keySet()), Affiliation.NONE));
         Element vCard = imported.vCard();
         if (vCard != null) {

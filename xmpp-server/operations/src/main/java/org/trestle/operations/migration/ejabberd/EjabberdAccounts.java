@@ -3,8 +3,10 @@ package org.trestle.operations.migration.ejabberd;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.trestle.operations.migration.source.ImportMemory;
 import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.ImportedAccount;
 import org.trestle.operations.migration.source.LuaOrErlangValue;
@@ -28,12 +30,18 @@ final class EjabberdAccounts {
             throws ConsoleException {
         ImportedAccount account = accounts.computeIfAbsent(jid, ImportedAccount::new);
         sink.attempt(() -> "the password of " + jid, () -> credentials.accept(account));
+        sink.memory()
+                .retain(
+                        ImportMemory.OBJECT_BYTES,
+                        jid.toString(),
+                        Objects.requireNonNullElse(account.entry(false).password(), ""));
         if (record.hasUnreadExcept(Set.of())) {
             account.markUnknownSettings();
         }
     }
 
-    void ban(BareJid jid) {
+    void ban(ImportSink sink, BareJid jid) {
+        sink.memory().retain(ImportMemory.ENTRY_BYTES, jid.toString());
         banned.add(jid);
     }
 

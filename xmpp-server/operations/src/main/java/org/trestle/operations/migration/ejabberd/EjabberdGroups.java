@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.trestle.operations.migration.source.ImportMemory;
 import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.ImportedGroup;
 import org.trestle.operations.migration.source.LuaOrErlangValue;
@@ -40,6 +41,7 @@ final class EjabberdGroups {
         }
         String description = options.get("description").textOr("");
         boolean enabled = !options.get("disabled").flagOr(false) && !options.hasUnreadExcept(Set.of());
+        sink.memory().retain(ImportMemory.OBJECT_BYTES, id, host, name, description);
         Key key = new Key(id, host);
         groups.put(
                 key,
@@ -47,7 +49,11 @@ final class EjabberdGroups {
                         name, description, displaysItself && enabled, membersOf(key), allUsers ? host : null));
     }
 
-    void member(String id, String host, String jid) {
+    void member(ImportSink sink, String id, String host, String jid) {
+        if (!members.containsKey(new Key(id, host))) {
+            sink.memory().retain(ImportMemory.OBJECT_BYTES, id, host);
+        }
+        sink.memory().retain(0, jid);
         membersOf(new Key(id, host)).add(jid);
     }
 

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.trestle.operations.migration.source.ImportMemory;
 import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.ImportedPepNode;
 import org.trestle.protocol.jid.BareJid;
@@ -20,28 +21,41 @@ final class EjabberdPepNodes {
 
     private final Map<String, Entry> nodes = new LinkedHashMap<>();
 
-    void add(String number, BareJid owner, String name) {
+    /** One instance of each name and value of an option. Nearly all nodes have the same options. */
+    private final Map<String, String> optionTexts = new HashMap<>();
+
+    void add(ImportSink sink, String number, BareJid owner, String name) {
+        sink.memory().retain(ImportMemory.OBJECT_BYTES, number, owner.toString(), name);
         nodes.put(
                 number,
                 new Entry(owner, new ImportedPepNode(name, new HashMap<>(), new HashMap<>(), new ArrayList<>())));
     }
 
-    void option(String number, String name, List<String> values) {
+    void option(ImportSink sink, String number, String name, List<String> values) {
         Entry entry = nodes.get(number);
         if (entry != null) {
-            // Intern the strings to save memory: all PEP nodes are held in memory, and nearly all have the same
-            // options.
+            sink.memory().retain(ImportMemory.ENTRY_BYTES + (long) Long.BYTES * values.size());
             entry.node()
                     .options()
                     .put(
-                            ("pubsub#" + name).intern(),
-                            List.copyOf(values.stream().map(String::intern).toList()));
+                            shared(sink, "pubsub#" + name),
+                            List.copyOf(values.stream()
+                                    .map(value -> shared(sink, value))
+                                    .toList()));
         }
     }
 
-    void member(String number, String jid, String affiliation, boolean subscribed) {
+    private String shared(ImportSink sink, String text) {
+        return optionTexts.computeIfAbsent(text, first -> {
+            sink.memory().retain(ImportMemory.ENTRY_BYTES, first);
+            return first;
+        });
+    }
+
+    void member(ImportSink sink, String number, String jid, String affiliation, boolean subscribed) {
         Entry entry = nodes.get(number);
         if (entry != null) {
+            sink.memory().retain(ImportMemory.ENTRY_BYTES, jid, affiliation);
             entry.node().affiliations().put(jid, affiliation);
             if (subscribed) {
                 entry.node().subscribers().add(jid);

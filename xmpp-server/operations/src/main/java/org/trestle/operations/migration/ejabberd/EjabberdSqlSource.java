@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.trestle.feature.roster.RosterImportExport;
+import org.trestle.operations.migration.source.ImportMemory;
 import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.ImportSource;
 import org.trestle.operations.migration.source.ImportXmlElements;
@@ -66,7 +67,7 @@ public final class EjabberdSqlSource implements ImportSource {
             row.markRead();
             if (row.get("data").textOr("").contains(ImportXmlElements.EJABBERD_BAN)
                     && ImportXmlElements.isBan(xml(row, "data"))) {
-                accounts.ban(account(row));
+                accounts.ban(sink, account(row));
             }
         });
         accounts.sendTo(sink);
@@ -158,6 +159,7 @@ public final class EjabberdSqlSource implements ImportSource {
                 "sr_user",
                 sink,
                 row -> groups.member(
+                        sink,
                         row.get("grp").text(),
                         row.get("server_host").textOr(domain),
                         row.get("jid").text()));
@@ -202,13 +204,16 @@ public final class EjabberdSqlSource implements ImportSource {
     private void readBlockLists(ImportSink sink) throws IOException, ConsoleException {
         Map<BareJid, String> defaults = new HashMap<>();
         Map<String, BareJid> owners = new HashMap<>();
-        tables.read(
-                "privacy_default_list",
-                sink,
-                row -> defaults.put(account(row), row.get("name").text()));
+        tables.read("privacy_default_list", sink, row -> {
+            BareJid account = account(row);
+            String name = row.get("name").text();
+            sink.memory().retain(ImportMemory.ENTRY_BYTES, account.toString(), name);
+            defaults.put(account, name);
+        });
         tables.read("privacy_list", sink, row -> {
             String id = row.get("id").text();
             if (row.get("name").text().equals(defaults.get(account(row)))) {
+                sink.memory().retain(ImportMemory.ENTRY_BYTES, id, account(row).toString());
                 owners.put(id, account(row));
             }
         });
@@ -230,12 +235,13 @@ public final class EjabberdSqlSource implements ImportSource {
                 throw new IllegalArgumentException("the nodes of a publish-subscribe service are not imported");
             }
             row.leaveOut("parent", "plugin", "type");
-            nodes.add(row.get("nodeid").text(), owner, row.get("node").text());
+            nodes.add(sink, row.get("nodeid").text(), owner, row.get("node").text());
         });
         tables.read(
                 "pubsub_node_option",
                 sink,
                 row -> nodes.option(
+                        sink,
                         row.get("nodeid").text(),
                         row.get("name").text(),
                         EjabberdTerms.optionValues(row.decode("val", ErlangReader::parse))));
@@ -246,6 +252,7 @@ public final class EjabberdSqlSource implements ImportSource {
                 sink.skippedField("the table pubsub_state", "for pending subscriptions", row.get("jid")::text);
             }
             nodes.member(
+                    sink,
                     row.get("nodeid").text(),
                     row.get("jid").text(),
                     row.get("affiliation").isEmpty() ? "none" : decode(AFFILIATIONS, row.get("affiliation")),

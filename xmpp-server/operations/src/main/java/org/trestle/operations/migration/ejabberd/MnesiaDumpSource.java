@@ -82,11 +82,11 @@ public final class MnesiaDumpSource implements ImportSource {
                         "passwd",
                                 record -> accounts.add(
                                         sink, owner(record), record, account -> credentials(account, record)),
-                        "private_storage", record -> findBan(accounts, record),
+                        "private_storage", record -> findBan(sink, accounts, record),
                         "muc_room",
                                 record -> EjabberdRoom.send(
                                         sink, EjabberdTerms.owner(record.get("name_host")), record.get("opts")),
-                        "pubsub_node", this::node));
+                        "pubsub_node", record -> node(sink, record)));
         accounts.sendTo(sink);
     }
 
@@ -113,31 +113,35 @@ public final class MnesiaDumpSource implements ImportSource {
         }
     }
 
-    private static void findBan(EjabberdAccounts accounts, LuaOrErlangValue record) {
+    private static void findBan(ImportSink sink, EjabberdAccounts accounts, LuaOrErlangValue record) {
         // The second pass reads the other records, and reports their unknown fields.
         record.markRead();
         LuaOrErlangValue key = record.get("usns");
         if (key.get(2).is(ImportXmlElements.EJABBERD_BAN)
                 && ImportXmlElements.isBan(EjabberdTerms.element(record.get("xml"), ""))) {
-            accounts.ban(EjabberdTerms.owner(key));
+            accounts.ban(sink, EjabberdTerms.owner(key));
         }
     }
 
-    private void node(LuaOrErlangValue record) {
+    private void node(ImportSink sink, LuaOrErlangValue record) {
         LuaOrErlangValue host = record.get("nodeid").get(0);
         if (host.isScalar()) {
             throw new IllegalArgumentException("the nodes of a publish-subscribe service are not imported");
         }
         record.leaveOut("parents", "type", "owners");
         String number = record.get("id").text();
-        nodes.add(number, EjabberdTerms.owner(host), record.get("nodeid").get(1).text());
+        nodes.add(
+                sink,
+                number,
+                EjabberdTerms.owner(host),
+                record.get("nodeid").get(1).text());
         record.get("options")
                 .asProperties()
                 .entries()
-                .forEach((option, value) -> nodes.option(number, option, EjabberdTerms.optionValues(value)));
+                .forEach((option, value) -> nodes.option(sink, number, option, EjabberdTerms.optionValues(value)));
     }
 
-    private void nodeMember(LuaOrErlangValue state) {
+    private void nodeMember(ImportSink sink, LuaOrErlangValue state) {
         state.leaveOut("items");
         state.get("stateid").markRead();
         boolean subscribed = false;
@@ -148,6 +152,7 @@ public final class MnesiaDumpSource implements ImportSource {
             }
         }
         nodes.member(
+                sink,
                 state.get("nodeidx").text(),
                 EjabberdTerms.address(state.get("stateid").get(0)),
                 state.get("affiliation").text(),
@@ -166,14 +171,17 @@ public final class MnesiaDumpSource implements ImportSource {
                                         owner(record), EjabberdTerms.element(record.get("vcard"), "vcard-temp")),
                         "private_storage", record -> privateXml(sink, record),
                         "privacy", record -> privacyLists(sink, record),
-                        "pubsub_state", this::nodeMember,
+                        "pubsub_state", record -> nodeMember(sink, record),
                         "offline_msg", record -> offlineMessage(sink, record),
                         "archive_prefs", record -> archivePreferences(sink, record),
                         "archive_msg", record -> archivedMessage(sink, record),
                         "sr_group", record -> groups.add(sink, groupId(record), groupHost(record), record.get("opts")),
                         "sr_user",
                                 record -> groups.member(
-                                        groupId(record), groupHost(record), EjabberdTerms.address(record.get("us")))));
+                                        sink,
+                                        groupId(record),
+                                        groupHost(record),
+                                        EjabberdTerms.address(record.get("us")))));
         groups.sendTo(sink);
         nodes.sendTo(sink);
         // The PEP items need a pass of their own. They must follow the vCards and the private XML (see

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.operations.migration.source.ByteScanner;
+import org.trestle.operations.migration.source.ImportMemory;
 import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.ImportSource;
 import org.trestle.operations.migration.source.ImportXmlElements;
@@ -174,14 +175,13 @@ public final class ProsodySource implements ImportSource {
         Map<String, List<String>> members = new TreeMap<>();
         StoreDirectory memberStore = store(names.host(), GROUP_MEMBERS);
         if (memberStore != null) {
-            readFiles(
-                    memberStore,
-                    sink,
-                    (id, users) -> members.put(
-                            id,
-                            users.keys().stream()
-                                    .map(user -> user + "@" + names.host())
-                                    .toList()));
+            readFiles(memberStore, sink, (id, users) -> {
+                List<String> jids = users.keys().stream()
+                        .map(user -> user + "@" + names.host())
+                        .toList();
+                sink.memory().retain(ImportMemory.OBJECT_BYTES, jids.toArray(String[]::new));
+                members.put(id, jids);
+            });
         }
         readFiles(
                 names,

@@ -21,6 +21,9 @@ public interface ImportSink {
         void run() throws ConsoleException;
     }
 
+    /** Returns the limit to which a source must charge whatever it keeps beyond the current record. */
+    ImportMemory memory();
+
     void account(ImportedAccount account) throws ConsoleException;
 
     /** Receives a group. It must be called after its members have been passed to {@link #account}, in the second pass. */
