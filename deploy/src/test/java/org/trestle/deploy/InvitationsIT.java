@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.Timeout;
+import org.trestle.feature.groups.Group;
 
 /** People join a new node through the operator's links. The steps in the browser are in {@code invitations.mjs}. */
 @TestInstance(Lifecycle.PER_CLASS)
@@ -140,6 +141,19 @@ final class InvitationsIT {
         String outdated = token(node.command("xmpp", "user", "reset", "eve"));
         node.commandWithInput("third\n", "xmpp", "user", "passwd", "eve@" + DOMAIN, "--password-file", "-");
         assertEquals(404, accept(outdated, "fourth"));
+    }
+
+    @Test
+    void openLinksCountTowardTheSizeOfTheirGroup() {
+        for (int i = 0; i < Group.MAX_ROSTER_MEMBERS; i++) {
+            node.command("xmpp", "invite", "add", "pupil" + i, "--groups", "School");
+        }
+        String refusal = node.tryCommand("xmpp", "invite", "add", "late", "--groups", "School")
+                .text();
+        assertTrue(refusal.contains("has 0 members and 500 open invitations"), refusal);
+        node.command("xmpp", "invite", "add", "pupil0", "--groups", "School"); // Replaces the earlier link.
+        node.command("xmpp", "invite", "revoke", "pupil1");
+        node.command("xmpp", "invite", "add", "late", "--groups", "School");
     }
 
     @Test

@@ -180,10 +180,18 @@ public final class GroupStore {
         return setMembership(group, List.copyOf(new LinkedHashSet<>(accounts)), false);
     }
 
-    /** Throws unless an operator may add one more member to the group. */
-    public void requireVacancy(Group group) throws AccountException {
+    /** Throws unless an operator may add one more member to the group, besides those who are already invited. */
+    public void requireVacancy(Group group, int invited) throws AccountException {
         editable(group);
-        requireSize(group, members(group).size() + 1);
+        int members = members(group).size();
+        requireSize(group, members + 1);
+        if (members + invited >= group.maxMembers()) {
+            throw new AccountException(
+                    ErrorCategory.CONFLICT,
+                    "the group " + group.name() + " has " + members + " members and " + invited
+                            + " open invitations, and its limit is " + group.maxMembers()
+                            + "; revoke an invitation, or split the group");
+        }
     }
 
     private CompletionStage<Void> setMembership(Group group, List<String> accounts, boolean member) {

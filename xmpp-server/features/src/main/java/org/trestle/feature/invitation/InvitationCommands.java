@@ -194,14 +194,16 @@ final class InvitationCommands {
         try {
             store.check(new Invitation(Kind.ACCOUNT, domain, account, null, List.of(), note, expires));
             return issue(
-                    request, new Invitation(Kind.ACCOUNT, domain, account, null, groupIds(request), note, expires));
+                    request,
+                    new Invitation(Kind.ACCOUNT, domain, account, null, groupIds(request, account), note, expires));
         } catch (AccountException refused) {
             throw new ConsoleException(refused.category(), refused.operatorMessage(), refused);
         }
     }
 
     /** Returns the IDs of the groups that the request names. It creates the missing ones after it has checked all names. */
-    private List<String> groupIds(ConsoleRequest request) throws ConsoleException, AccountException {
+    private List<String> groupIds(ConsoleRequest request, @Nullable String account)
+            throws ConsoleException, AccountException {
         String option = request.option("--groups");
         List<String> names = option == null ? List.of() : List.of(option.split(",", -1));
         if (names.size() > MAX_GROUPS) {
@@ -212,7 +214,7 @@ final class InvitationCommands {
             if (group == null) {
                 GroupStore.checkedName(name);
             } else {
-                groups.requireVacancy(group);
+                groups.requireVacancy(group, invitedTo(group, account));
             }
         }
         Set<String> ids = new LinkedHashSet<>();
@@ -225,6 +227,15 @@ final class InvitationCommands {
             ids.add(group.id());
         }
         return List.copyOf(ids);
+    }
+
+    /** Counts the open invitations to a group, except the one that a new invitation for the account replaces. */
+    private int invitedTo(Group group, @Nullable String account) {
+        return (int) store.list().stream()
+                .map(Stored::invitation)
+                .filter(open -> open.groups().contains(group.id()))
+                .filter(open -> account == null || !account.equals(open.account()))
+                .count();
     }
 
     private Created reset(ConsoleRequest request) throws ConsoleException {
