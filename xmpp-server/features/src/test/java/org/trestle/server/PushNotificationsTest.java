@@ -13,7 +13,6 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
-import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** When a push service is notified (XEP-0357), and of what. */
@@ -122,9 +121,9 @@ final class PushNotificationsTest extends PushFixture {
         enabled(alice);
         bob.chat(alice.jid, "unacknowledged");
         alice.expectMessage("unacknowledged");
-        Endpoint session = alice.endpoint();
-        for (int second = 0; second < 7; second++) {
-            session.onLoop(session::tick);
+        // The node requests an acknowledgement after one second, and waits five more for the answer.
+        for (int second = 0; second < 6; second++) {
+            service.expectNothing();
             advance(Duration.ofSeconds(1));
         }
         expectPush();

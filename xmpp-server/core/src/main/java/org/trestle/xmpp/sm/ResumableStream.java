@@ -1,7 +1,6 @@
 package org.trestle.xmpp.sm;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +19,6 @@ import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionLifecycle;
-import org.trestle.xmpp.session.SessionPushWakeupHook;
 import org.trestle.xmpp.session.StreamManagementOperations;
 import org.trestle.xmpp.stream.ConferenceUrlParameters;
 import org.trestle.xmpp.stream.StreamError;
@@ -33,31 +31,6 @@ import org.trestle.xmpp.stream.c2s.ResumeResult;
  * loop.
  */
 public final class ResumableStream implements StreamManagementOperations, InboundAckTracker.Host {
-    /**
-     * With this many unacknowledged stanzas, an acknowledgement is requested immediately instead of at the next tick.
-     */
-    private static final int ACK_REQUEST_STANZAS = 16;
-
-    private static final int ACK_REQUEST_BYTES = 64 * 1024;
-
-    /**
-     * The number of ticks, of about a second each, for which the request to acknowledge only presence, room messages and
-     * responses is postponed. A request costs more than a delivery, so several stanzas should share one.
-     */
-    private static final int POSTPONED_ACK_TICKS = 4;
-
-    /**
-     * If a client leaves an acknowledgement request unanswered for this long, the {@link SessionPushWakeupHook} is notified,
-     * for example to send a push notification. This is much shorter than the timeout that disconnects the client.
-     */
-    private static final Duration WAKE_AFTER_SILENCE = Duration.ofSeconds(5);
-
-    /**
-     * The maximum age of the queued stanzas that are reported to the {@link SessionPushWakeupHook}, for example for a push
-     * notification, when a client stops reading. Older stanzas have already been reported, perhaps by another node.
-     */
-    private static final Duration WAKE_MAX_AGE = Duration.ofMinutes(1);
-
     private enum Mode {
         /** The client has not enabled stream management. */
         DISABLED,
@@ -73,16 +46,15 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     private final UnacknowledgedQueue unacknowledged;
     private final StreamManagementReplication replication;
     private final InboundAckTracker inbound;
+    private final AckRequester ackRequests;
 
     private Mode mode;
     private volatile Duration timeout = Duration.ZERO;
-    private boolean ackRequested;
-    private int postponedTicks;
+
     private boolean resending;
-    private boolean silent;
+
     private volatile @Nullable PushHibernatedSessionState sleep;
-    private long ackRequestedAtNanos;
-    private long bytesBeforeAckRequest;
+
     private int detachCount;
     private Timers.@Nullable Timer expiryTimer;
 
@@ -94,6 +66,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         this.mode = session.isRestoring() ? Mode.RESTORING : Mode.DISABLED;
         this.unacknowledged = new UnacknowledgedQueue(session.memory()::retain, session.memory()::release);
         this.inbound = new InboundAckTracker(this);
+        this.ackRequests = new AckRequester(session, unacknowledged, shared.wakeup());
         this.replication = shared.replication().apply(this);
     }
 
@@ -186,7 +159,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         replication.replicate(sent, source, origin);
         if (!session.isDetached()) {
             send(stanza);
-            if (silent) {
+            if (ackRequests.isSilent()) {
                 shared.wakeup().unread(session, stanza);
             } else if (session.hasCsiQueue()) {
                 shared.wakeup().sentWhileInactive(session, stanza);
@@ -203,15 +176,6 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             session.end(null);
         }
         return true;
-    }
-
-    private void reportUnread() {
-        Instant oldest = context.timers().now().minus(WAKE_MAX_AGE);
-        for (UnacknowledgedQueue.SentStanza sent : unacknowledged.all()) {
-            if (sent.at().isAfter(oldest)) {
-                shared.wakeup().unread(session, sent.stanza());
-            }
-        }
     }
 
     @Override
@@ -238,66 +202,27 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         replication.releaseWithheld(0);
     }
 
-    /** Requests an acknowledgement if enough stanzas or bytes are unacknowledged. */
     private void requestAckIfDue() {
-        int written = unacknowledged.size() - replication.withheld();
-        if (!ackRequested
-                && !resending
-                && (written >= ACK_REQUEST_STANZAS || (written > 0 && unacknowledged.bytes() >= ACK_REQUEST_BYTES))) {
-            requestAck();
+        if (!resending) {
+            ackRequests.requestIfDue(replication.withheld());
         }
     }
 
     @Override
     public void requestAck() {
-        ackRequested = true;
-        postponedTicks = 0;
-        ackRequestedAtNanos = context.nanos();
-        bytesBeforeAckRequest = unacknowledged.bytes();
-        session.stream().requestAcknowledgement();
+        ackRequests.request();
     }
 
     @Override
     public void requestAckOnce() {
-        if (isEnabled() && !ackRequested) {
-            requestAck();
+        if (isEnabled()) {
+            ackRequests.requestOnce();
         }
     }
 
     @Override
     public boolean isOverdue() {
-        if (!isEnabled() || session.isDetached()) {
-            return false;
-        }
-        if (ackRequested) {
-            long now = context.nanos();
-            if (!silent && now - ackRequestedAtNanos >= WAKE_AFTER_SILENCE.toNanos()) {
-                silent = true;
-                reportUnread();
-            }
-            long overdue = Math.min(now - ackRequestedAtNanos, now - session.lastReceivedNanos())
-                    - context.limits().pingTimeout().toNanos();
-            return overdue > 0 && !session.isReadingBacklog(bytesBeforeAckRequest, overdue);
-        }
-        if (unacknowledged.size() == 0) {
-            postponedTicks = 0;
-        } else if (postponedTicks++ >= POSTPONED_ACK_TICKS || needsPromptAck()) {
-            requestAck();
-        } else {
-            session.memory().ackRequestPostponed();
-        }
-        return false;
-    }
-
-    /**
-     * Returns whether something depends on an early answer: a stanza would be rerouted if the session ended, a push
-     * notification may be due, the session ends with its connection, or the node is short of memory.
-     */
-    private boolean needsPromptAck() {
-        return !isResumable()
-                || session.admission().isUnderPressure()
-                || unacknowledged.hasReroutableStanza()
-                || !shared.wakeup().sleepTimeout(session).isZero();
+        return isEnabled() && !session.isDetached() && ackRequests.tick();
     }
 
     @Override
@@ -324,8 +249,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         // standby node. Send those now. They have just left the unacknowledged queue, so their memory is no longer
         // counted.
         replication.releaseWithheld(unacknowledged.size());
-        ackRequested = false;
-        silent = false;
+        ackRequests.answered();
         replication.countsChanged();
         requestAckIfDue();
         session.writable();
@@ -378,7 +302,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     public void detach() {
         replication.discardWithheld();
         session.lifecycle().detach();
-        ackRequested = false;
+        ackRequests.cancel();
         int detachNumber = ++detachCount;
         expiryTimer = context.timers()
                 .after(
@@ -389,7 +313,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
                                 session.end(null);
                             }
                         }));
-        reportUnread();
+        ackRequests.reportUnread();
         context.meters().detached();
         session.onDisconnected();
     }
@@ -463,7 +387,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
 
     private ResumeResult attach(XmppStream other) {
         session.lifecycle().attach();
-        ackRequested = false;
+        ackRequests.cancel();
         cancelExpiry();
         sleep = null;
         PushHibernatedSessionState.end(session);
