@@ -302,8 +302,8 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         assertEquals(List.of(idBy(BOB, again.expectMessage("late"))), archivedIds(again));
     }
 
-    @Test
-    void aFailedCommitOfALateOfflineCopyIsRetried() throws Exception {
+    /** Lets Bob leave while a message is committed, and returns the node that holds the commit of its offline copy. */
+    private NodeId holdLateOfflineCopy() throws Exception {
         NodeId sending = cluster.node(0).id;
         cluster.log().stall(sending);
         alice.chat(bob.jid, "late");
@@ -315,10 +315,25 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         apply.run();
         FederatedNetwork.awaitCondition(
                 "the copy is submitted", () -> cluster.log().held(sending) > 0);
-        cluster.log().failHeld(sending);
+        return sending;
+    }
+
+    @Test
+    void aFailedCommitOfALateOfflineCopyIsRetried() throws Exception {
+        cluster.log().failHeld(holdLateOfflineCopy());
         alice.expectNothing();
 
         cluster.node(2).client("bob", "b").available(0).expectMessage("late");
+    }
+
+    @Test
+    void aLateOfflineCopyIsNotRetriedForADeletedAccount() throws Exception {
+        NodeId sending = holdLateOfflineCopy();
+        await(cluster.node(2).accounts.del(BOB.toString()));
+        cluster.log().failHeld(sending);
+        alice.expectNothing();
+
+        assertEquals(List.of(), cluster.node(2).tables.rows(OfflineFixture.TABLE));
     }
 
     @Test
