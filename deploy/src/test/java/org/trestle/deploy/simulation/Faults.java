@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.trestle.cluster.api.DiskCondition;
 import org.trestle.cluster.api.Placement;
 import org.trestle.deploy.history.HistoryEvent.EventType;
@@ -100,6 +101,7 @@ final class Faults {
     private final Set<SimNode> stopping = new HashSet<>();
     private final List<Outage> outages = new ArrayList<>();
     private final List<Outage> witnessOutages = new ArrayList<>();
+    private final List<Outage> slowLeaders = new ArrayList<>();
 
     /** The members that were declared lost in this episode. */
     private final Set<SimNode> lost = new HashSet<>();
@@ -113,6 +115,7 @@ final class Faults {
         this.cluster = cluster;
         this.workload = workload;
         this.injected = injected;
+        cluster.onWithdrawal(this::extendDrain);
         cluster.onLost((node, index) -> {
             world.trace(() -> "entry " + index + " declares " + node + " lost");
             lost.add(node);
@@ -123,15 +126,34 @@ final class Faults {
         });
     }
 
-    /** Returns the outages. That of a witness excuses nothing, unless the sites have lost their link too. */
+    /** A drain can take effect after it has ended, if its node's commits are queued. */
+    private void extendDrain(SimNode node) {
+        outages.stream()
+                .filter(outage -> outage.node.equals(node.toString()))
+                .reduce((earlier, later) -> later)
+                .filter(last -> last.kind == Kind.DRAIN && !affected.contains(node))
+                .ifPresent(drain -> recordOutage(Kind.DRAIN, node, drain.fromMicros));
+    }
+
+    /**
+     * Returns the outages. That of a witness excuses nothing, unless the sites have lost their link too. A leader's slow disk
+     * counts only if that link is broken and the other site takes over.
+     */
     List<Outage> outages() {
         List<Outage> all = new ArrayList<>(outages);
         witnessOutages.stream()
-                .filter(witness -> outages.stream()
-                        .anyMatch(link ->
-                                link.kind == Kind.SITE_LINK && link.overlaps(witness.fromMicros, witness.toMicros)))
+                .filter(witness -> linkOutagesDuring(witness).findAny().isPresent())
+                .forEach(all::add);
+        slowLeaders.stream()
+                .filter(slow -> linkOutagesDuring(slow).anyMatch(link -> link.node.equals(slow.node))
+                        && linkOutagesDuring(slow).allMatch(link -> link.site.equals(slow.site)))
                 .forEach(all::add);
         return all;
+    }
+
+    private Stream<Outage> linkOutagesDuring(Outage other) {
+        return outages.stream()
+                .filter(link -> link.kind == Kind.SITE_LINK && link.overlaps(other.fromMicros, other.toMicros));
     }
 
     boolean areOver() {
@@ -293,6 +315,14 @@ final class Faults {
             }
             case QUORUM_LOSS -> partition(cluster.members(), cluster.members(), false, millis, end);
             case SLOW_DISK -> {
+                if (node.member().log().status().leading()) {
+                    slowLeaders.add(new Outage(
+                            node.toString(),
+                            node.placement().site(),
+                            kind,
+                            beginMicros,
+                            beginMicros + 1_000L * millis));
+                }
                 node.transport().delayDisk(world.between(10, 200));
                 later(millis, () -> node.transport().delayDisk(Duration.ZERO), end);
             }

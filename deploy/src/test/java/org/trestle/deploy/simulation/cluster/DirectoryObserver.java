@@ -4,11 +4,18 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.deploy.simulation.runtime.World;
 
-/** Records the moves of sessions. It also traces their failovers and the owners of links, as one node applies them. */
+/**
+ * Records the moves of sessions and the withdrawals of standbys. It also traces failovers and the owners of links, as one
+ * node applies them.
+ */
 record DirectoryObserver(World world, SimCluster cluster, Cluster node) implements ClusterSessionDirectory.Listener {
+    /** The prefix of the rows of {@code StandbySelector} that say which nodes accept replicas. */
+    private static final String ACCEPTS_REPLICAS = "willing/";
+
     static void install(SimCluster cluster, Cluster node) {
         node.directory().listen(new DirectoryObserver(cluster.world, cluster, node));
         World world = cluster.world;
@@ -16,6 +23,11 @@ record DirectoryObserver(World world, SimCluster cluster, Cluster node) implemen
                 .watch(
                         "federation-links",
                         (before, after) -> world.trace(() -> world.loop() + " applies: the link " + describe(after)));
+        node.tables().watch("cluster", (before, after) -> {
+            if (before != null && after == null && before.key().startsWith(ACCEPTS_REPLICAS)) {
+                cluster.withdrew(new NodeId(before.key().substring(ACCEPTS_REPLICAS.length())), before.version());
+            }
+        });
     }
 
     /** Describes a row of {@code LinkOwnerNodeStore}, which ends with the owner's ID and a flag. */

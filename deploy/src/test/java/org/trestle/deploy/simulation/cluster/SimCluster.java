@@ -62,6 +62,8 @@ public final class SimCluster implements RemoteServerDialer {
     private final Set<Long> losses = new HashSet<>();
     private final Map<Long, Move> moves = new TreeMap<>();
     private final Map<String, Suspension> suspensions = new TreeMap<>();
+    private final Set<Long> withdrawnVersions = new HashSet<>();
+    private Consumer<SimNode> withdrawalListener = node -> {};
     private Consumer<SimNode> moveListener = node -> {};
     private LinkObserver links;
     private SimCluster remote = this;
@@ -163,6 +165,17 @@ public final class SimCluster implements RemoteServerDialer {
     /** Reports the new node of each session that moves, when the first node applies the move. */
     public void onMove(Consumer<SimNode> listener) {
         moveListener = listener;
+    }
+
+    void withdrew(NodeId id, long version) {
+        if (withdrawnVersions.add(version)) {
+            withdrawalListener.accept(node(id));
+        }
+    }
+
+    /** Reports each node that stops being a standby, when the first node applies its withdrawal. */
+    public void onWithdrawal(Consumer<SimNode> listener) {
+        withdrawalListener = listener;
     }
 
     void suspended(long index, Binding after) {
