@@ -33,7 +33,13 @@ final class JitsiParticipant implements AutoCloseable {
     private static final List<Duration> RETRY_DELAYS =
             List.of(Duration.ofMillis(1500), Duration.ofSeconds(3), Duration.ofMillis(4500));
 
-    private final HttpClient http = HttpClient.newHttpClient();
+    /**
+     * The listener runs on the thread that reads the socket. On another thread, the JDK's WebSocket often misses the end of a
+     * connection that directly follows a frame, and the participant would never reconnect.
+     */
+    private final HttpClient http =
+            HttpClient.newBuilder().executor(Runnable::run).build();
+
     private final String url;
     private final String domain;
     private final String room;

@@ -10,6 +10,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -18,6 +19,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -45,6 +47,7 @@ final class NginxIT {
     private final List<String> output = new CopyOnWriteArrayList<>();
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final List<JitsiParticipant> participants = new ArrayList<>();
     private @Nullable Namespaces network;
     private TestCluster cluster;
     private Nginx nginx;
@@ -158,7 +161,9 @@ final class NginxIT {
     }
 
     private JitsiParticipant join() throws Exception {
-        return closing.add(JitsiParticipant.join(nginx.site(), DOMAIN, MEETING));
+        JitsiParticipant participant = closing.add(JitsiParticipant.join(nginx.site(), DOMAIN, MEETING));
+        participants.add(participant);
+        return participant;
     }
 
     private void chat() {
@@ -185,14 +190,21 @@ final class NginxIT {
                 Await.TIMEOUT,
                 () -> "every participant has " + count + " messages; the log of nginx: " + nginx.log(),
                 () -> {
-                    assertEquals(List.of(), focus.faults(), "the focus");
-                    assertEquals(List.of(), ann.faults(), "ann");
-                    assertEquals(List.of(), bob.faults(), "bob");
+                    for (JitsiParticipant participant : participants) {
+                        assertEquals(List.of(), participant.faults(), this::logs);
+                    }
+                    assertEquals(List.of(), focus.faults(), this::logs);
                     return receivers().stream().allMatch(messages -> messages.size() >= count);
                 });
         for (List<String> messages : receivers()) {
             assertEquals(List.copyOf(output).subList(0, count), messages.subList(0, count));
         }
+    }
+
+    private String logs() {
+        return cluster.nodes().stream()
+                .map(node -> node + " logged:\n" + node.tail())
+                .collect(Collectors.joining("\n", "", "\nnginx logged:\n" + nginx.log()));
     }
 
     private List<List<String>> receivers() {

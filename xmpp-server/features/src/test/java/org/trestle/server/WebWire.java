@@ -29,7 +29,11 @@ final class WebWire implements AutoCloseable {
 
     /** @param query the query string of the URL */
     WebWire(int port, String query) throws Exception {
-        socket = HttpClient.newHttpClient()
+        // If the listener runs on another thread, the JDK can miss the end of a connection that directly follows a
+        // frame.
+        socket = HttpClient.newBuilder()
+                .executor(Runnable::run)
+                .build()
                 .newWebSocketBuilder()
                 .subprotocols("xmpp")
                 .buildAsync(URI.create("ws://127.0.0.1:" + port + "/xmpp-websocket?" + query), new Reader())
