@@ -59,6 +59,8 @@ final class LinkFailoverBuffer {
 
     /** Removes all stanzas, and passes them to {@code dispatcher} in the order in which they must be sent. The dispatcher must complete their futures. */
     void drainTo(BiConsumer<QueuedStanza, @Nullable CompletableFuture<Void>> dispatcher) {
+        // The bus can return a stanza after its newer ones have come back from the forwarder.
+        QueuedStanza.inSequenceOrder(returned.drain()).forEach(returned::add);
         removeWhile(any -> true, dispatcher);
     }
 

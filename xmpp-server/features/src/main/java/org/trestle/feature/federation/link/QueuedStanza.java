@@ -1,7 +1,13 @@
 package org.trestle.feature.federation.link;
 
 import io.netty.buffer.ByteBuf;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Principal;
@@ -41,6 +47,27 @@ record QueuedStanza(
     @Nullable
     String originalSequenceId() {
         return sequenceId.startsWith(RESENT) ? sequenceId.substring(sequenceId.indexOf('/') + 1) : null;
+    }
+
+    /** Sorts the stanzas of each sequence by their numbers. Each sequence keeps the positions that it has in the list. */
+    static List<QueuedStanza> inSequenceOrder(List<QueuedStanza> stanzas) {
+        Map<String, Queue<QueuedStanza>> sequences = new HashMap<>();
+        for (QueuedStanza stanza : stanzas) {
+            if (!stanza.isFromLog()) {
+                sequences
+                        .computeIfAbsent(
+                                stanza.sequenceId,
+                                id -> new PriorityQueue<>(
+                                        Comparator.comparingInt((QueuedStanza each) -> each.number - stanza.number)))
+                        .add(stanza);
+            }
+        }
+        return stanzas.stream()
+                .map(stanza -> stanza.isFromLog()
+                        ? stanza
+                        : Objects.requireNonNull(sequences.get(stanza.sequenceId))
+                                .remove())
+                .toList();
     }
 
     boolean isFromLog() {
