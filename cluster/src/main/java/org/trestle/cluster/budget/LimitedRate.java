@@ -10,6 +10,11 @@ public enum LimitedRate {
             "Units of the [requests](#requests) of a principal. Each class of free identities may use four times as many.",
             "`resource-constraint`, or status 429."),
 
+    WEBSOCKET_CONTROL_FRAMES(
+            RateLimit.oneEvery(Duration.ofMillis(10), 1000),
+            "WebSocket pings and pongs per connection",
+            "The connection is closed."),
+
     // Logins and registrations.
     FAILED_LOGINS_PER_NETWORK(
             RateLimit.oneEvery(Duration.ofSeconds(10), 50),
@@ -99,7 +104,7 @@ public enum LimitedRate {
 
     // Rooms, the store and federation.
     LARGE_ROOM_STANZA_BYTES(
-            new RateLimit(4L << 20, Duration.ofSeconds(32)),
+            new RateLimit(2L << 20, Duration.ofSeconds(16)),
             "Bytes above 8 KiB in the stanzas that a local principal sends to rooms. Each class of free identities may send four times as much.",
             "The node pauses reading from the session. If the pause would exceed 10 s, the stanza gets `resource-constraint`."),
     STORE_READ_BYTES(

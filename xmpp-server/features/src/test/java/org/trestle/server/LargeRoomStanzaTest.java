@@ -11,11 +11,11 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 
 /** The rate limit for large stanzas to rooms. */
 final class LargeRoomStanzaTest extends RoomFixture {
-    /** Costs 100 kB, so the burst of 4 MiB covers 41 messages. */
+    /** Costs 100 kB, so the burst of 2 MiB covers 20 messages. */
     private static final String TEXT = "x".repeat(108_192 - "<body></body>".length());
 
     private void useUpTheBurst() throws Exception {
-        for (int i = 0; i < 41; i++) {
+        for (int i = 0; i < 20; i++) {
             sendGroupchat(bob, TEXT);
         }
         assertTrue(bob.readingUnchanged());

@@ -8,12 +8,17 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.ContinuationWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import io.netty.util.ReferenceCountUtil;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.KeyedRateLimiter;
+import org.trestle.cluster.budget.LimitedRate;
 
 /**
  * Reassembles fragmented WebSocket messages and answers pings. The next handler receives whole messages, close frames and pongs.
@@ -24,6 +29,11 @@ public final class WebSocketMessageAssembler extends ChannelInboundHandlerAdapte
     private boolean text;
     private boolean pongInFlight;
     private byte @Nullable [] nextPong;
+
+    /** Created at the first ping or pong, which most connections never send. */
+    private @Nullable KeyedRateLimiter controlFrames;
+
+    private boolean flooded;
 
     WebSocketMessageAssembler(int maxBytes) {
         this.maxBytes = maxBytes;
@@ -40,7 +50,10 @@ public final class WebSocketMessageAssembler extends ChannelInboundHandlerAdapte
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        if (message instanceof PingWebSocketFrame ping) {
+        boolean isControl = message instanceof PingWebSocketFrame || message instanceof PongWebSocketFrame;
+        if (flooded || (isControl && !admitControlFrame(context))) {
+            ReferenceCountUtil.release(message);
+        } else if (message instanceof PingWebSocketFrame ping) {
             nextPong = ByteBufUtil.getBytes(ping.content());
             ping.release();
             pong(context);
@@ -54,6 +67,20 @@ public final class WebSocketMessageAssembler extends ChannelInboundHandlerAdapte
         } else {
             context.fireChannelRead(message);
         }
+    }
+
+    /** Closes the connection if it exceeds its rate, because a ping costs this node far more than its sender. */
+    private boolean admitControlFrame(ChannelHandlerContext context) {
+        if (controlFrames == null) {
+            controlFrames = new KeyedRateLimiter(LimitedRate.WEBSOCKET_CONTROL_FRAMES, System::nanoTime);
+        }
+        flooded = !controlFrames.tryAcquire("");
+        if (flooded) {
+            context.writeAndFlush(
+                    new CloseWebSocketFrame(WebSocketCloseStatus.POLICY_VIOLATION, "too many pings or pongs"));
+            context.close();
+        }
+        return !flooded;
     }
 
     /**

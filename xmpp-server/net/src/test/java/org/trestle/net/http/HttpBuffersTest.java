@@ -2,16 +2,22 @@ package org.trestle.net.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -28,6 +34,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.HandlerPolicy;
 import org.trestle.cluster.budget.LimitedResource;
@@ -243,15 +251,40 @@ final class HttpBuffersTest {
     }
 
     @Test
-    void keepsOnePongForClientThatDoesNotRead() throws Exception {
-        Socket socket = webSocket();
-        byte[] pings = ("\u0089\u00fd\0\0\0\0" + "p".repeat(125)).repeat(1000).getBytes(StandardCharsets.ISO_8859_1);
-        for (int i = 0; i < 150; i++) {
-            socket.getOutputStream().write(pings);
-            assertTrue(budgets.output().used() < 1024);
+    void keepsOnePongForClientThatDoesNotRead() {
+        List<ChannelPromise> writes = new ArrayList<>();
+        List<Byte> pongs = new ArrayList<>();
+        ChannelOutboundHandlerAdapter fullSocket = new ChannelOutboundHandlerAdapter() {
+            @Override
+            public void write(ChannelHandlerContext context, Object pong, ChannelPromise promise) {
+                pongs.add(((PongWebSocketFrame) pong).content().readByte());
+                writes.add(promise);
+            }
+        };
+        EmbeddedChannel channel = new EmbeddedChannel(fullSocket, new WebSocketMessageAssembler(1024));
+        for (byte ping = 1; ping <= 100; ping++) {
+            channel.writeInbound(new PingWebSocketFrame(Unpooled.wrappedBuffer(new byte[] {ping})));
         }
-        await(() -> budgets.output().used() > 0);
-        assertEquals(1, server.connections());
+        writes.get(0).setSuccess();
+        assertEquals(List.of((byte) 1, (byte) 100), pongs);
+    }
+
+    @ParameterizedTest
+    @ValueSource(chars = {'\u0089', '\u008a'})
+    void closesAConnectionThatFloodsWithPingsOrPongs(char opcode) throws Exception {
+        Socket socket = webSocket();
+        byte[] frames = (opcode + "\u0080\0\0\0\0").repeat(900).getBytes(StandardCharsets.ISO_8859_1);
+        socket.getOutputStream().write(frames);
+        socket.getOutputStream().write("\u0089\u0081\0\0\0\0!".getBytes(StandardCharsets.ISO_8859_1));
+        for (int read = 0; read != '!'; read = socket.getInputStream().read()) {
+            assertTrue(read >= 0, "the connection stays open below the limit");
+        }
+        assertThrows(IOException.class, () -> {
+            for (int i = 0; i < 10_000; i++) {
+                socket.getOutputStream().write(frames);
+            }
+        });
+        await(() -> server.connections() == 0);
     }
 
     @Test
