@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.feature.roster.RosterImportExport;
 import org.trestle.operations.migration.source.DamagedInputException;
+import org.trestle.operations.migration.source.ImportMemory;
 import org.trestle.operations.migration.source.ImportSink;
 import org.trestle.operations.migration.source.ImportSource;
 import org.trestle.operations.migration.source.ImportXmlElements;
@@ -106,10 +107,14 @@ final class ImportFormatsTest {
     private List<String> read(String name) throws IOException, ConsoleException {
         List<String> calls = new ArrayList<>();
         records.clear();
+        ImportMemory memory = new ImportMemory(64 << 20);
         ImportSink sink = (ImportSink) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {ImportSink.class}, (proxy, method, arguments) -> {
                     if (method.isDefault()) {
                         return java.lang.reflect.InvocationHandler.invokeDefault(proxy, method, arguments);
+                    }
+                    if (method.getName().equals("memory")) {
+                        return memory;
                     }
                     records.add(arguments[arguments.length - 1]);
                     if (arguments[0] instanceof ImportedAccount account) {
