@@ -352,27 +352,27 @@ class ConversationIT {
 
     @Test
     void theNewestConnectionOfABridgeIsActiveAndTheOlderOneStandsBy() throws Exception {
-        String secret = cluster.addBridge(
-                "cb4"); // Use a separate bridge, because repeated messages may arrive after this test has ended.
-        TestComponent cb2 = closing.add(bridge(3, "cb2", secret2));
+        // Use separate bridges, because repeated messages and their errors may arrive after this test has ended.
+        String secret = cluster.addBridge("cb4");
+        TestComponent sender = closing.add(bridge(3, "cb5", cluster.addBridge("cb5")));
         TestComponent older = closing.add(bridge(1, "cb4", secret));
         TestComponent newer = closing.add(bridge(2, "cb4", secret));
-        cb2.message("cb4.trestle.test", "m1", "first");
+        sender.message("cb4.trestle.test", "m1", "first");
         newer.awaitText("first");
         assertTrue(older.open(), "the older connection is the standby");
         assertTrue(older.received().isEmpty(), "the standby receives nothing: " + older.received());
         newer.close();
         Await.untilTrue(Await.TIMEOUT, () -> "delivery moves to the standby", () -> {
             try {
-                cb2.message("cb4.trestle.test", "m2", "second");
+                sender.message("cb4.trestle.test", "m2", "second");
             } catch (IOException lost) {
                 throw new AssertionError(lost);
             }
             return older.received().stream().anyMatch(stanza -> stanza.text().equals("second"));
         });
         assertTrue(
-                cb2.received().stream().noneMatch(stanza -> "error".equals(stanza.type())),
-                "without a bounce: " + cb2.received());
+                sender.received().stream().noneMatch(stanza -> "error".equals(stanza.type())),
+                "without a bounce: " + sender.received());
     }
 
     @Test
