@@ -1,10 +1,19 @@
 package org.trestle.feature.federation.link;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.budget.LimitedResource;
 import org.trestle.cluster.budget.Principal;
+import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.protocol.stanza.Message;
 
 final class QueuedStanzaTest {
@@ -24,6 +33,30 @@ final class QueuedStanzaTest {
         assertEquals(
                 List.of(of("a", 1), of("b", 7), of("a", 2), of("a", 2), of("b", 8)),
                 QueuedStanza.inSequenceOrder(List.of(of("a", 2), of("b", 8), of("a", 1), of("a", 2), of("b", 7))));
+    }
+
+    @Test
+    void aLinkResendsAStanzaThatWasReturnedLateBeforeNewerOnes() {
+        // The buffer uses only the budget.
+        Cluster cluster = (Cluster) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Cluster.class}, (proxy, method, arguments) -> null);
+        ResourceBudget budget =
+                new ResourceBudget(LimitedResource.FEDERATION_QUEUES, 1 << 20, new SimpleMeterRegistry());
+        LinkFailoverBuffer buffer = new LinkFailoverBuffer(
+                new OutboundLinkDependencies(null, cluster, null, budget, null, null, new Random(1)));
+        CompletableFuture<Void> acknowledged = new CompletableFuture<>();
+        buffer.add(of("a", 3), null);
+        buffer.addReturned(of("a", 2), acknowledged);
+        buffer.addReturned(of("a", 1), null);
+
+        List<Integer> sent = new ArrayList<>();
+        buffer.drainTo((stanza, handled) -> {
+            sent.add(stanza.number());
+            LinkFailoverBuffer.complete(handled);
+        });
+        assertEquals(List.of(1, 2, 3), sent);
+        assertTrue(acknowledged.isDone());
+        assertEquals(0, budget.used());
     }
 
     @Test
