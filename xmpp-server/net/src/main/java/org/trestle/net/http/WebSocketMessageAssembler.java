@@ -30,7 +30,7 @@ public final class WebSocketMessageAssembler extends ChannelInboundHandlerAdapte
     private boolean pongInFlight;
     private byte @Nullable [] nextPong;
 
-    /** Created at the first ping or pong, which most connections never send. */
+    /** Limits the pings and pongs of this connection. It is created when the first one arrives. */
     private @Nullable KeyedRateLimiter controlFrames;
 
     private boolean flooded;
