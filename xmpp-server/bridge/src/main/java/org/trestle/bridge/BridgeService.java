@@ -74,7 +74,8 @@ public final class BridgeService implements AutoCloseable {
         }
         MediaBackend mesh = new MeshBackend();
         Path directory = Objects.requireNonNullElse(config.data(), defaultData).resolve("janus-" + domain);
-        JanusService.Settings settings = findJanus(config, directory, mesh);
+        JanusSearch search = findJanus(config, directory, mesh);
+        JanusService.Settings settings = search.settings();
         group = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("bridge"), NioIoHandler.newFactory());
         loop = group.next();
         resolver = Executors.newFixedThreadPool(2, new DefaultThreadFactory("bridge-resolver", true));
@@ -103,6 +104,7 @@ public final class BridgeService implements AutoCloseable {
             media = janus.backend();
         }
         calls = new CallRegistry(link, secret, media, System::nanoTime);
+        calls.warning(search.warning());
         stanzas = new CallStanzaHandler(calls);
     }
 
@@ -119,14 +121,19 @@ public final class BridgeService implements AutoCloseable {
     }
 
     /**
-     * Returns how to run Janus, or null if media is to flow directly between the participants (mesh mode).
+     * @param settings how to run Janus, or null if media is to flow directly between the participants (mesh mode)
+     * @param warning why the installed Janus is outdated or unusable, or null
      */
-    private static JanusService.@Nullable Settings findJanus(BridgeConfig config, Path directory, MediaBackend mesh)
+    private record JanusSearch(
+            JanusService.@Nullable Settings settings,
+            @Nullable String warning) {}
+
+    private static JanusSearch findJanus(BridgeConfig config, Path directory, MediaBackend mesh)
             throws ConfigurationException {
         boolean installed = Files.exists(config.janus());
         warn(installed ? SystemJanusCheck.warning(Path.of("/proc/net")) : null);
         if (config.media() == MediaChoice.MESH) {
-            return null;
+            return new JanusSearch(null, null);
         }
         try {
             JanusInstallation installation = JanusInstallation.locate(config.janus());
@@ -135,8 +142,13 @@ public final class BridgeService implements AutoCloseable {
             JanusLauncher launcher = JanusLauncher.forThisHost(directory);
             warn(versionWarning);
             warn(launcher.warning());
-            return new JanusService.Settings(
-                    installation, launcher, config.participants(), config.media() == MediaChoice.AUTO ? mesh : null);
+            return new JanusSearch(
+                    new JanusService.Settings(
+                            installation,
+                            launcher,
+                            config.participants(),
+                            config.media() == MediaChoice.AUTO ? mesh : null),
+                    versionWarning);
         } catch (IOException unusable) {
             if (config.media() == MediaChoice.JANUS) {
                 throw new ConfigurationException("trestle.bridge.media is janus, but " + unusable.getMessage());
@@ -147,7 +159,7 @@ public final class BridgeService implements AutoCloseable {
             } else {
                 log.info("{}", reason);
             }
-            return null;
+            return new JanusSearch(null, installed ? reason : null);
         }
     }
 

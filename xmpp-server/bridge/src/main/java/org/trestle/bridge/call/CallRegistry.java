@@ -50,12 +50,19 @@ public final class CallRegistry {
     /** Orders the requests for rules and the confirmed changes, so that a late answer cannot undo a newer one. */
     private long sequence;
 
+    private @Nullable String warning;
+
     public CallRegistry(BridgeClusterLink link, String secret, MediaBackend backend, LongSupplier nanoTime) {
         this.link = link;
         this.backend = backend;
         this.nanoTime = nanoTime;
         this.limits = new BridgeLimits(link, nanoTime);
         this.tickets = new TicketChecker(secret, instance, nanoTime);
+    }
+
+    /** Sets a problem of the media server, which the heartbeats pass on to the cluster's doctor. */
+    public void warning(@Nullable String value) {
+        warning = value;
     }
 
     @Nullable
@@ -173,6 +180,9 @@ public final class CallRegistry {
                     .attribute("account", participant.jid().bare().toString())
                     .attribute("name", participant.state().name())
                     .attribute("owner", participant.isOwner() ? "true" : null)
+                    .attribute("nickname", participant.nickname())
+                    .attribute("audio", participant.state().audio() ? "on" : "off")
+                    .attribute("video", participant.state().video().equals("nothing") ? "off" : "on")
                     .build());
         }
         if (call.rules().grants() == null) {
@@ -200,6 +210,7 @@ public final class CallRegistry {
         Element.Builder host = Element.of("host", CallProtocol.NAMESPACE)
                 .attribute("instance", instance)
                 .attribute("site", link.site())
+                .attribute("warning", warning)
                 .attribute("media", backend.mode())
                 .attribute("capacity", String.valueOf(backend.capacity()));
         for (HostedCall call : listed) {

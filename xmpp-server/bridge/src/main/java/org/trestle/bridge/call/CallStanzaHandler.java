@@ -108,7 +108,15 @@ public final class CallStanzaHandler {
         if (!fromServer && !limits.admitsStanza(from, 1)) {
             return;
         }
-        if (iq.child("ping", CallRegistry.PING) != null
+        Element control = iq.child("control", CallProtocol.NAMESPACE);
+        if (control != null) {
+            StanzaError refusal = OperatorRequestHandler.handle(calls, from, control);
+            if (refusal == null) {
+                calls.link.send(iq.result());
+            } else {
+                refuse(iq, refusal);
+            }
+        } else if (iq.child("ping", CallRegistry.PING) != null
                 || (fromServer && iq.child("services", "urn:xmpp:extdisco:2") != null)) {
             calls.link.send(iq.result());
         } else {

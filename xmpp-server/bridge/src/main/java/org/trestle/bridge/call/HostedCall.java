@@ -257,6 +257,13 @@ public final class HostedCall {
         }
     }
 
+    /** Turns a participant's microphone off until the participant turns it on again. */
+    void mute(CallParticipant target) {
+        target.seat.muted = true;
+        notify(target, element("muted").build());
+        update(target, target.state().muted());
+    }
+
     void changeRole(CallParticipant participant, Role role) {
         participant.seat.role = role;
         broadcast(participant);

@@ -92,9 +92,7 @@ final class ModerationHandler {
             return HAS_LEFT;
         }
         if (action.equals("mute")) {
-            target.seat.muted = true;
-            call.notify(target, Element.of("muted", CallProtocol.NAMESPACE).build());
-            call.update(target, target.state().muted());
+            call.mute(target);
         } else if (action.equals("lower-hand")) {
             call.notify(
                     target, Element.of("hand-lowered", CallProtocol.NAMESPACE).build());

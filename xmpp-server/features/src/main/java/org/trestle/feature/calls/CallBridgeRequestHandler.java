@@ -87,7 +87,8 @@ final class CallBridgeRequestHandler {
                     cluster.self().value(),
                     attribute(element, "media", WORD),
                     Integer.parseInt(attribute(element, "capacity", CAPACITY)),
-                    new Placement(Objects.requireNonNullElse(element.attribute("site"), ""), false).site());
+                    new Placement(Objects.requireNonNullElse(element.attribute("site"), ""), false).site(),
+                    element.attribute("warning") == null ? "" : attribute(element, "warning", TEXT));
             Set<String> running = new HashSet<>();
             for (Element call : children(element, "call", CallProtocol.MAX_CALLS_PER_BRIDGE)) {
                 running.add(attribute(call, "id", WORD));
@@ -224,7 +225,12 @@ final class CallBridgeRequestHandler {
                 members.add(new LiveCall.Member(
                         attribute(member, "account", TEXT),
                         attribute(member, "name", TEXT),
-                        "true".equals(member.attribute("owner"))));
+                        "true".equals(member.attribute("owner")),
+                        new LiveCall.Connection(
+                                member.attribute("nickname") == null ? "" : attribute(member, "nickname", WORD),
+                                timers.now(),
+                                "on".equals(member.attribute("audio")),
+                                "on".equals(member.attribute("video")))));
             }
             Element list = report.child("seats", CallProtocol.NAMESPACE);
             List<Seat> seats = list == null

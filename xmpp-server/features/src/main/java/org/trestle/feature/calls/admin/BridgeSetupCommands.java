@@ -127,12 +127,23 @@ public final class BridgeSetupCommands implements Subsystem {
 
     @Override
     public List<DiagnosticFinding> findings() {
-        if (!services.cluster().serving()
-                || !services.calls().hosts().available().isEmpty()
-                || services.spaces().isEmpty()) {
+        if (!services.cluster().serving()) {
             return List.of();
         }
-        return List.of(new DiagnosticFinding(DiagnosticFinding.Layer.SERVICE, Set.of(), NO_BRIDGE, NO_BRIDGE_REMEDY));
+        List<AvailableCallBridge> hosts = services.calls().hosts().available();
+        if (hosts.isEmpty() && !services.spaces().isEmpty()) {
+            return List.of(warning(NO_BRIDGE, NO_BRIDGE_REMEDY));
+        }
+        return hosts.stream()
+                .filter(host -> !host.warning().isEmpty())
+                .map(host -> warning(
+                        "the call bridge " + host.domain() + " reports: " + host.warning(),
+                        "make this change on the bridge's host, and then run: systemctl restart trestle-bridge"))
+                .toList();
+    }
+
+    private static DiagnosticFinding warning(String description, String remedy) {
+        return new DiagnosticFinding(DiagnosticFinding.Layer.SERVICE, Set.of(), description, remedy);
     }
 
     private List<HostView> status(ConsoleRequest request) {

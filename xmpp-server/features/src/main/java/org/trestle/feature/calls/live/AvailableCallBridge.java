@@ -11,14 +11,20 @@ import org.trestle.cluster.api.VersionedEncoding;
  * @param media the media mode, such as {@code mesh}
  * @param capacity the maximum number of participants in one call
  * @param site the bridge's site label; empty if it has none
+ * @param warning a problem of the bridge's media server, with its remedy; empty if there is none
  */
 public record AvailableCallBridge(
-        String domain, String instance, String node, String media, int capacity, String site) {
+        String domain, String instance, String node, String media, int capacity, String site, String warning) {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** Creates a bridge that has no site label. */
     public AvailableCallBridge(String domain, String instance, String node, String media, int capacity) {
         this(domain, instance, node, media, capacity, "");
+    }
+
+    /** Creates a bridge that has no warning. */
+    public AvailableCallBridge(String domain, String instance, String node, String media, int capacity, String site) {
+        this(domain, instance, node, media, capacity, site, "");
     }
 
     /** Returns the name of the call bridge, which is the first label of its domain. */
@@ -34,6 +40,7 @@ public record AvailableCallBridge(
             out.writeUTF(media);
             out.writeInt(capacity);
             out.writeUTF(site);
+            out.writeUTF(warning);
         });
     }
 
@@ -46,6 +53,7 @@ public record AvailableCallBridge(
                         in.readUTF(),
                         in.readUTF(),
                         in.readInt(),
+                        in.available() > 0 ? in.readUTF() : "",
                         in.available() > 0 ? in.readUTF() : ""));
     }
 }

@@ -2,11 +2,15 @@ package org.trestle.feature.calls.live;
 
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.feature.calls.space.MeetingSpace;
 
@@ -51,8 +55,48 @@ public record LiveCall(
      *
      * @param account the bare JID
      * @param name the display name that the participant chose
+     * @param connection its connection to the call
      */
-    public record Member(String account, String name, boolean owner) {}
+    public record Member(String account, String name, boolean owner, Connection connection) {
+        /** Creates a participant as a bridge of an earlier release reports it. */
+        public Member(String account, String name, boolean owner) {
+            this(account, name, owner, Connection.UNKNOWN);
+        }
+
+        /** Returns whether both are reports of one participant. Without nicknames, only the accounts can be compared. */
+        boolean isSameAs(Member other) {
+            return account.equals(other.account)
+                    && (!connection.isReported()
+                            || !other.connection.isReported()
+                            || connection.nickname().equals(other.connection.nickname()));
+        }
+
+        private Member with(Connection value) {
+            return new Member(account, name, owner, value);
+        }
+    }
+
+    /**
+     * One uninterrupted stay of a participant in the call. The encoding has these values after all other fields, so that
+     * earlier releases ignore them.
+     *
+     * @param nickname the nickname of the participant's seat; empty if the bridge has not reported it
+     * @param joined when the bridge first reported the participant; {@link #withMembers} sets it
+     * @param audio whether the microphone is on
+     * @param video whether the participant sends video
+     */
+    public record Connection(String nickname, Instant joined, boolean audio, boolean video) {
+        static final Connection UNKNOWN = new Connection("", Instant.EPOCH, false, false);
+
+        /** Returns whether the nickname and the state of the media are known. */
+        public boolean isReported() {
+            return !nickname.isEmpty();
+        }
+
+        private Connection since(Instant time) {
+            return new Connection(nickname, time, audio, video);
+        }
+    }
 
     public LiveCall {
         members = List.copyOf(members);
@@ -93,7 +137,41 @@ public record LiveCall(
                 .toList();
     }
 
-    public LiveCall withMembers(List<Member> value, Instant now) {
+    /** Returns the ID of a participant, which stays the same while it keeps its seat. */
+    public String participantId(Member member) {
+        Connection connection = member.connection();
+        return derivedId(
+                connection.isReported() ? connection.nickname() : member.account() + " " + connection.joined());
+    }
+
+    /** Returns the ID of a participant's present stay in the call. A participant who drops out and returns gets a new one. */
+    public String connectionId(Member member) {
+        return derivedId(participantId(member) + " " + member.connection().joined());
+    }
+
+    private String derivedId(String part) {
+        return UUID.nameUUIDFromBytes((id + " " + part).getBytes(StandardCharsets.UTF_8))
+                .toString();
+    }
+
+    /** Returns the present state of a participant from an earlier state of this call, or null if it has left. */
+    public @Nullable Member current(Member earlier) {
+        return members.stream().filter(earlier::isSameAs).findFirst().orElse(null);
+    }
+
+    /** Returns this call with the participants of a report. Those who were not in the call before have joined now. */
+    public LiveCall withMembers(List<Member> reported, Instant now) {
+        List<Member> unmatched = new ArrayList<>(members);
+        List<Member> value = new ArrayList<>();
+        for (Member member : reported) {
+            Member earlier =
+                    unmatched.stream().filter(member::isSameAs).findFirst().orElse(null);
+            unmatched.remove(earlier);
+            Instant joined = earlier == null
+                    ? now.truncatedTo(ChronoUnit.MILLIS)
+                    : earlier.connection().joined();
+            value.add(member.with(member.connection().since(joined)));
+        }
         if (value.equals(members)) {
             return this;
         }
@@ -185,6 +263,13 @@ public record LiveCall(
             }
             seating.write(out);
             out.writeUTF(site);
+            for (Member member : members) {
+                Connection connection = member.connection();
+                out.writeUTF(connection.nickname());
+                out.writeLong(connection.joined().toEpochMilli());
+                out.writeBoolean(connection.audio());
+                out.writeBoolean(connection.video());
+            }
         });
     }
 
@@ -192,18 +277,35 @@ public record LiveCall(
         return FORMAT.read(
                 row,
                 in -> new LiveCall(
-                        in.readUTF(),
-                        in.readUTF(),
-                        in.readUTF(),
-                        Instant.ofEpochMilli(in.readLong()),
-                        Instant.ofEpochMilli(in.readLong()),
-                        in.readBoolean(),
-                        in.readInt(),
-                        list(in, each -> new Member(each.readUTF(), each.readUTF(), each.readBoolean())),
-                        list(in, each -> each.readUTF()),
-                        list(in, each -> each.readUTF()),
-                        in.available() == 0 ? Seating.UNKNOWN : Seating.read(in),
-                        in.available() == 0 ? "" : in.readUTF()));
+                                in.readUTF(),
+                                in.readUTF(),
+                                in.readUTF(),
+                                Instant.ofEpochMilli(in.readLong()),
+                                Instant.ofEpochMilli(in.readLong()),
+                                in.readBoolean(),
+                                in.readInt(),
+                                list(in, each -> new Member(each.readUTF(), each.readUTF(), each.readBoolean())),
+                                list(in, each -> each.readUTF()),
+                                list(in, each -> each.readUTF()),
+                                in.available() == 0 ? Seating.UNKNOWN : Seating.read(in),
+                                in.available() == 0 ? "" : in.readUTF())
+                        .withConnectionsFrom(in));
+    }
+
+    private LiveCall withConnectionsFrom(DataInputStream in) throws IOException {
+        List<Member> complete = new ArrayList<>();
+        for (Member member : members) {
+            complete.add(member.with(
+                    in.available() == 0
+                            ? Connection.UNKNOWN.since(started)
+                            : new Connection(
+                                    in.readUTF(),
+                                    Instant.ofEpochMilli(in.readLong()),
+                                    in.readBoolean(),
+                                    in.readBoolean())));
+        }
+        return new LiveCall(
+                id, space, bridge, started, lastUsed, locked, peak, complete, removed, presentAtLock, seating, site);
     }
 
     static <T> List<T> list(DataInputStream in, VersionedEncoding.Reader<T> element) throws IOException {

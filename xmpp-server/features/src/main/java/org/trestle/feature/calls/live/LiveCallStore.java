@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -17,6 +18,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -188,6 +190,15 @@ public final class LiveCallStore {
     /** Applies a function to the current row of a call. Fails with {@link ErrorCategory#MISSING} if the call has ended. */
     public CompletionStage<LiveCall> update(LiveCall call, UnaryOperator<LiveCall> change) {
         return write(call.space(), current -> change.apply(same(call, current))).thenApply(Objects::requireNonNull);
+    }
+
+    /** Passes each new state of a space's call to the listener, or null when it ends. The listener must not block. */
+    ListenerRegistration watch(String space, Consumer<@Nullable LiveCall> listener) {
+        return tables.watch(TABLE, (before, after) -> {
+            if (Objects.requireNonNull(after == null ? before : after).key().equals(space)) {
+                listener.accept(after == null ? null : LiveCall.decode(after.value()));
+            }
+        });
     }
 
     /** Ends a call. Fails with {@link ErrorCategory#MISSING} if it has already ended. */
