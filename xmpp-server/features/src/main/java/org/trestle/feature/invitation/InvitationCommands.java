@@ -26,6 +26,7 @@ import org.trestle.feature.groups.GroupStore;
 import org.trestle.feature.invitation.Invitation.Kind;
 import org.trestle.feature.invitation.InvitationStore.Issued;
 import org.trestle.feature.invitation.InvitationStore.Stored;
+import org.trestle.feature.qrcode.QrCodeText;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;

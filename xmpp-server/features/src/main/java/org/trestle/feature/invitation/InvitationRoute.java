@@ -12,6 +12,7 @@ import org.trestle.cluster.budget.HandlerPolicy;
 import org.trestle.cluster.budget.RequestCost;
 import org.trestle.feature.invitation.InvitationRedeemer.Refusal;
 import org.trestle.feature.invitation.InvitationStore.Stored;
+import org.trestle.feature.qrcode.QrCodeText;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;

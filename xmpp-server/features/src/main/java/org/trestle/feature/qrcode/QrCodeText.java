@@ -1,9 +1,9 @@
-package org.trestle.feature.invitation;
+package org.trestle.feature.qrcode;
 
 import io.nayuki.qrcodegen.QrCode;
 
 /** Renders QR codes as text, for web pages and terminals. */
-final class QrCodeText {
+public final class QrCodeText {
     /** The light border that a QR code needs, in modules. */
     private static final int QUIET_ZONE = 4;
 
@@ -13,7 +13,7 @@ final class QrCodeText {
     private QrCodeText() {}
 
     /** Returns rows of 0 (light) and 1 (dark), separated by spaces, or nothing if the text is too long. */
-    static String rows(String text) {
+    public static String rows(String text) {
         if (text.length() > MAX_TEXT_CHARS) {
             return "";
         }
@@ -29,7 +29,7 @@ final class QrCodeText {
     }
 
     /** Draws {@link #rows} with block characters, two rows per line, for a terminal with light text on a dark background. */
-    static String blocks(String modules) {
+    public static String blocks(String modules) {
         String[] rows = modules.split(" ", -1);
         StringBuilder lines = new StringBuilder();
         for (int y = -QUIET_ZONE; y < rows.length + QUIET_ZONE; y += 2) {
