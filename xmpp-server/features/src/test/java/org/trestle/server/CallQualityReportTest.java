@@ -94,6 +94,19 @@ final class CallQualityReportTest {
     }
 
     @Test
+    void repeatedFailuresAreNotRatedGoodAlthoughMediaFlowsBetweenThem() throws Exception {
+        String flawless = "call='CALL' transport='direct' loss='0' rtt='20' received='700' failures='1'";
+        List<String> ratings = new ArrayList<>();
+        for (int failure = 0; failure < 3; failure++) {
+            report(bob, flawless);
+            ParticipantQuality quality = collect().get(0);
+            ratings.add(quality.representative(true).rating() + " "
+                    + quality.representative(false).rating());
+        }
+        assertEquals(List.of("GOOD GOOD", "GOOD GOOD", "POOR POOR"), ratings);
+    }
+
+    @Test
     void invalidReportsAreRefused() throws Exception {
         List<String> invalid = new ArrayList<>(List.of("transport='none'", "call='CALL'", "call='CALL' transport='x'"));
         for (String attribute : List.of(

@@ -31,9 +31,8 @@ import org.trestle.text.TerminalEscaper;
 record CallQualityView(String name, boolean live, List<Member> members, boolean detailed) {
     /** @param present whether the participant is still in the call */
     record Member(ParticipantQuality quality, boolean present) {
-        /** Returns the latest values while they say something about a present participant, and otherwise all. */
         Totals values() {
-            return present && quality.latest().rating() != Rating.UNKNOWN ? quality.latest() : quality.total();
+            return quality.representative(present);
         }
 
         Rating rating() {

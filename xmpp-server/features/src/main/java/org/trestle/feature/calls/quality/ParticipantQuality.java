@@ -29,6 +29,9 @@ public record ParticipantQuality(
     /** The round-trip time from which participants interrupt each other. */
     static final double POOR_ROUND_TRIP_MILLIS = 500;
 
+    /** The number of failed connections from which a participant's call is poor, whatever was measured between them. */
+    static final int POOR_FAILURES = 3;
+
     /** How a call went for a participant, from best to worst. */
     public enum Rating {
         /** The participant has received no media and has seen no failure, as when it is alone. */
@@ -90,7 +93,9 @@ public record ParticipantQuality(
             if (received == 0) {
                 return failures > 0 ? Rating.FAILED : Rating.UNKNOWN;
             }
-            return lossPercent.reaches(POOR_LOSS_PERCENT) || roundTripMillis.reaches(POOR_ROUND_TRIP_MILLIS)
+            return failures >= POOR_FAILURES
+                            || lossPercent.reaches(POOR_LOSS_PERCENT)
+                            || roundTripMillis.reaches(POOR_ROUND_TRIP_MILLIS)
                     ? Rating.POOR
                     : Rating.GOOD;
         }
@@ -107,6 +112,15 @@ public record ParticipantQuality(
                 ? new Media(now, report.transport(), report.relay())
                 : null;
         return new ParticipantQuality(participant, now, report.mode(), media, values, values);
+    }
+
+    /**
+     * Returns the latest values while they say something about a present participant, and otherwise all. A browser reports each
+     * failure at once, so repeated failures show only in the sum.
+     */
+    public Totals representative(boolean present) {
+        boolean hidesFailures = latest.rating() == Rating.GOOD && total.failures() >= POOR_FAILURES;
+        return present && latest.rating() != Rating.UNKNOWN && !hidesFailures ? latest : total;
     }
 
     /** Adds the later reports of the same participant. */
