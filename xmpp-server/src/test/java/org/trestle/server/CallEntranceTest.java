@@ -78,7 +78,8 @@ final class CallEntranceTest {
         assertEquals("waiting", bob.join(LINK));
         hosted.advance(Duration.ofSeconds(36));
         assertEquals("joined", owner.join(PASSCODE));
-        assertContains(owner.received(), "waiting-room='true'", "<guest nickname='" + bob.nickname + "' name='bob'");
+        assertContains(
+                owner.received(), "waiting-room='true'", "<guest ", " nickname='" + bob.nickname + "' name='bob'");
         bob.received();
 
         owner.peer.message(Message.Type.GROUPCHAT, owner.call, "confidential");
@@ -111,6 +112,111 @@ final class CallEntranceTest {
         assertContains(eve.received(), "<joined", "waiting-room='false'");
         assertEquals("ok", owner.moderate("demote", bob));
         assertEquals("forbidden", bob.moderate("waiting-room-on", null));
+    }
+
+    @Test
+    void everybodySeesWhoIsAGuestAndOnlyModeratorsSeeAccounts() throws Exception {
+        String account = "account='bob@" + TestCluster.DOMAIN + "'";
+        Person eve = hosted.person("eve");
+        owner.join(PASSCODE);
+        bob.join(LINK);
+        eve.joinAsGuest();
+        assertContains(owner.received(), "identity='user' " + account, "identity='guest' session=");
+        String seen = eve.received();
+        assertTrue(seen.contains("identity='user'") && !seen.contains("account="), seen);
+        assertEquals("joined", eve.rejoin());
+        assertContains(owner.received(), "identity='guest'");
+        owner.moderate("promote", eve);
+        assertContains(eve.received(), account);
+    }
+
+    @Test
+    void usersSkipTheWaitingRoomIfTheOwnerWishes() throws Exception {
+        hosted.set(MeetingSpaceField.WAITING_ROOM, "true");
+        Person eve = hosted.person("eve");
+        assertEquals("waiting waiting", bob.join(LINK) + " " + eve.joinAsGuest());
+        assertEquals(
+                "ok", outcome(changeSpace(owner, "action='set' admit-users='true' id='" + hosted.space.id() + "'")));
+        hosted.heartbeat();
+        assertContains(bob.received(), "<joined");
+        assertEquals("joined", hosted.person("carol").join(PASSCODE));
+        assertEquals(
+                "waiting waiting", eve.rejoin() + " " + hosted.person("dan").joinAsGuest());
+    }
+
+    @Test
+    void aModeratorAdmitsMutesAndDismissesEverybody() throws Exception {
+        hosted.set(MeetingSpaceField.WAITING_ROOM, "true");
+        owner.join(PASSCODE);
+        List<Person> guests = join(7, "waiting");
+        assertEquals("ok", admitAll(guests.subList(1, 3)));
+        assertContains(guests.get(2).received(), "<joined");
+        assertEquals("waiting", guests.get(0).rejoin(), "the moderator has not listed this guest");
+        assertEquals("resource-constraint", admitAll(guests));
+        assertContains(guests.get(4).received(), "<joined");
+
+        Person moderator = guests.get(0);
+        assertEquals("forbidden", moderator.moderate("mute-all", null));
+        owner.received();
+        assertEquals("ok", owner.moderate("mute-all", null));
+        assertEquals(
+                5,
+                owner.received()
+                        .lines()
+                        .filter(line -> line.contains("audio='off'"))
+                        .count());
+        assertContains(moderator.received(), "<muted");
+
+        owner.moderate("promote", moderator);
+        assertEquals("forbidden", moderator.moderate("end", null));
+        assertEquals("ok", owner.moderate("end", null));
+        for (Person person : List.of(owner, moderator, guests.get(6))) {
+            assertContains(person.received(), "332");
+            assertEquals("gone", person.rejoin());
+        }
+    }
+
+    private String admitAll(List<Person> guests) throws Exception {
+        StringBuilder request = new StringBuilder("<moderate" + NS + " action='admit-all'>");
+        guests.forEach(guest ->
+                request.append("<guest nickname='").append(guest.nickname).append("'/>"));
+        return outcome(owner.ask(Iq.Type.SET, Jid.of(owner.call), request + "</moderate>"));
+    }
+
+    @Test
+    void moderationPassesToAChosenSuccessorOrElseToAUser() throws Exception {
+        Person eve = hosted.person("eve");
+        Person dan = hosted.person("dan");
+        eve.joinAsGuest();
+        dan.joinAsGuest();
+        bob.join(LINK);
+        assertEquals("forbidden", bob.moderate("lock", null), "the owner has not arrived yet");
+        dan.leaveTo(eve);
+        assertEquals("forbidden", eve.moderate("lock", null), "only a moderator names a successor");
+
+        owner.join(PASSCODE);
+        owner.leaveTo(eve);
+        assertEquals("ok forbidden", eve.moderate("unlock", null) + " " + bob.moderate("lock", null));
+        dan.joinAsGuest();
+        eve.closeTab();
+        hosted.advance(Duration.ofSeconds(10));
+        assertEquals("forbidden", bob.moderate("lock", null), "the moderator may be reloading");
+        hosted.advance(Duration.ofSeconds(12));
+        assertEquals("ok", bob.moderate("unlock", null));
+        bob.leave();
+        assertEquals("forbidden", dan.moderate("lock", null), "nobody has chosen this guest");
+    }
+
+    @Test
+    void onlyTheOwnerGetsTheInvitationOutsideACall() throws Exception {
+        String request = "<spaces" + NS + " origin='https://join.example.com' invitation='" + hosted.space.id() + "'/>";
+        assertEquals("item-not-found", outcome(bob.ask(Iq.Type.GET, Jid.of(TestCluster.DOMAIN), request)));
+        owner.ask(Iq.Type.GET, Jid.of(TestCluster.DOMAIN), request);
+        assertContains(
+                owner.received(),
+                "link='https://join.example.com/join/1000?secret=link-secret'",
+                "call='1000' passcode='2468'",
+                "qr='1111111");
     }
 
     @Test

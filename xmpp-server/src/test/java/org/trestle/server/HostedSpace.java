@@ -17,6 +17,8 @@ import org.trestle.bridge.call.CallRegistry;
 import org.trestle.bridge.call.CallStanzaHandler;
 import org.trestle.bridge.link.BridgeClusterLink;
 import org.trestle.bridge.mesh.MeshBackend;
+import org.trestle.feature.calls.live.AdmissionResult;
+import org.trestle.feature.calls.live.CallAdmission;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
@@ -214,6 +216,19 @@ final class HostedSpace implements AutoCloseable {
             return outcome.equals("ok") ? present() : outcome;
         }
 
+        /** Joins with the ticket that the join API issues to a guest. */
+        String joinAsGuest() throws Exception {
+            CallAdmission admission =
+                    new CallAdmission(node, node.callBridges, cluster.timers::now, new SecureRandom());
+            String grant = admission.grant(space, new CallAdmission.JoinCredentials("1000", "", "link-secret"), null);
+            AdmissionResult.Admitted admitted = (AdmissionResult.Admitted)
+                    await(admission.admit(space, name + "@" + TestCluster.DOMAIN, grant, "192.0.2.1"));
+            call = admitted.jid();
+            nickname = admitted.nickname();
+            ticket = admitted.ticket();
+            return present();
+        }
+
         String rejoin() throws Exception {
             collect();
             return join("ticket='" + receipt + "'");
@@ -236,7 +251,13 @@ final class HostedSpace implements AutoCloseable {
         }
 
         void leave() throws Exception {
-            peer.send(Presence.of(Presence.Type.UNAVAILABLE, null, occupantJid(), Element.parse("<leave" + NS + "/>")));
+            leaveTo(null);
+        }
+
+        void leaveTo(@Nullable Person successor) throws Exception {
+            String whom = successor == null ? "" : " successor='" + successor.nickname + "'";
+            peer.send(Presence.of(
+                    Presence.Type.UNAVAILABLE, null, occupantJid(), Element.parse("<leave" + NS + whom + "/>")));
             settle();
         }
 

@@ -63,7 +63,8 @@ final class CallEntrance {
         if (seat == null && !ticket.owner() && !trusted && call.rules().locked()) {
             return StanzaError.of(Condition.NOT_ALLOWED, "this call is locked");
         }
-        Role role = seat != null ? seat.role : call.rules().waitingRoom() && !trusted ? Role.WAITING : Role.PARTICIPANT;
+        Role role =
+                seat != null ? seat.role : call.rules().makesWait(ticket) && !trusted ? Role.WAITING : Role.PARTICIPANT;
         role = ticket.owner() ? Role.OWNER : role == Role.OWNER ? Role.PARTICIPANT : role;
         CallParticipant sameClient = call.sender(request.client());
         if (sameClient != null && sameClient.seat != seat) {
@@ -152,10 +153,12 @@ final class CallEntrance {
         return true;
     }
 
-    /** Admits the guests who still wait although the waiting room has been turned off, as far as there are seats. */
+    /** Admits the guests who still wait although the rules no longer require it, as far as there are seats. */
     void admitIfOpen() {
-        if (!call.rules().waitingRoom() && !call.rules().locked()) {
-            seats.waiting().forEach(this::admit);
+        if (!call.rules().locked()) {
+            seats.waiting().stream()
+                    .filter(guest -> !call.rules().makesWait(guest.ticket()))
+                    .forEach(this::admit);
         }
     }
 }

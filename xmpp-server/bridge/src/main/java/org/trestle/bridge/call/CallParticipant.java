@@ -37,7 +37,7 @@ public final class CallParticipant {
         this.lastHeardNanos = nowNanos;
     }
 
-    /** Returns the client's real JID, which other participants never see. */
+    /** Returns the client's real JID, whose account only moderators see. */
     public FullJid jid() {
         return jid;
     }

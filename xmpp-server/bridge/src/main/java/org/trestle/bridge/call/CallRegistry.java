@@ -141,7 +141,7 @@ public final class CallRegistry {
     }
 
     /**
-     * Completes a change to a call: admits the guests who no longer have to wait, informs the moderators, and reports the
+     * Completes a change to a call: admits the guests who no longer have to wait, replaces a missing moderator, informs the moderators, and reports the
      * participants and seats to the cluster. Closes the call once the cluster has acknowledged that no seat is left.
      */
     void synchronize(HostedCall call) {
@@ -149,6 +149,7 @@ public final class CallRegistry {
             return;
         }
         call.entrance.admitIfOpen();
+        call.succession.replaceMissingModerator();
         call.announceWaiting();
         if (call.reporting) {
             return;
@@ -288,7 +289,7 @@ public final class CallRegistry {
         }
     }
 
-    private void close(HostedCall call, String reason) {
+    void close(HostedCall call, String reason) {
         if (calls.remove(call.id(), call)) {
             log.info("call {} closed: {}", call.id(), reason);
             call.close();

@@ -2,16 +2,21 @@ package org.trestle.bridge.call;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.call.AdmissionTicket;
 import org.trestle.protocol.xml.Element;
 
 /**
  * The cluster's rules for entering one call.
  *
+ * @param admitsUsers whether users who have signed in skip the waiting room
  * @param grants the ways into the space that are open; null if the node runs an earlier release, which names none
  */
 record CallRules(
-        boolean locked, boolean waitingRoom, @Nullable List<String> grants) {
-    static final CallRules OPEN = new CallRules(false, false, null);
+        boolean locked,
+        boolean waitingRoom,
+        boolean admitsUsers,
+        @Nullable List<String> grants) {
+    static final CallRules OPEN = new CallRules(false, false, false, null);
 
     /** Reads the {@code <call/>} element of a node's answer. */
     static CallRules of(Element claim) {
@@ -19,6 +24,7 @@ record CallRules(
         return new CallRules(
                 "true".equals(claim.attribute("locked")),
                 "true".equals(claim.attribute("waiting-room")),
+                "true".equals(claim.attribute("admit-users")),
                 grants == null ? null : List.of(grants.split(" ", -1)));
     }
 
@@ -27,11 +33,16 @@ record CallRules(
         return grants == null || grant.isEmpty() || grants.contains(grant);
     }
 
+    /** Returns whether the holder of a ticket must wait for a moderator, unless it owns the space. */
+    boolean makesWait(AdmissionTicket ticket) {
+        return waitingRoom && !(admitsUsers && ticket.isSignedIn());
+    }
+
     CallRules withLocked(boolean value) {
-        return new CallRules(value, waitingRoom, grants);
+        return new CallRules(value, waitingRoom, admitsUsers, grants);
     }
 
     CallRules withWaitingRoom(boolean value) {
-        return new CallRules(locked, value, grants);
+        return new CallRules(locked, value, admitsUsers, grants);
     }
 }

@@ -62,8 +62,11 @@ public final class CallStanzaHandler {
         if (isDeparture(stanza, sender)) {
             joining.computeIfPresent(from, (client, ticket) -> ticket.call().equals(to.local()) ? null : ticket);
             if (call != null && sender != null) {
-                boolean keepsSeat = sender.holdsSeat && stanza.child("leave", CallProtocol.NAMESPACE) == null;
-                call.leave(sender, keepsSeat ? Departure.SUSPENDED : Departure.LEFT);
+                Element leave = stanza.child("leave", CallProtocol.NAMESPACE);
+                call.leave(sender, sender.holdsSeat && leave == null ? Departure.SUSPENDED : Departure.LEFT);
+                if (leave != null && sender.isModerator()) {
+                    call.succession.handOver(leave.attribute("successor"));
+                }
                 calls.synchronize(call);
             }
         } else if (to.local() == null) {

@@ -33,6 +33,9 @@ public final class HostedCall {
     private static final String MUC_USER = "http://jabber.org/protocol/muc#user";
     private static final int MAX_REMEMBERED_ENTRIES = 100;
 
+    /** What a page may use beyond the protocol of earlier releases; see docs/reference/call-bridges.md. */
+    private static final String FEATURES = "hosting replacement";
+
     /** Why a session has ended, with the status code of XEP-0045 section 15.6 and the element that names the cause. */
     enum Departure {
         LEFT(null, null),
@@ -62,6 +65,7 @@ public final class HostedCall {
 
     final CallSeats seats;
     final CallEntrance entrance;
+    final ModeratorSuccession succession;
 
     private final String id;
     private final String space;
@@ -102,6 +106,7 @@ public final class HostedCall {
         this.mode = backend.mode();
         this.seats = new CallSeats(restored == null ? List.of() : restored, calls.nanoTime);
         this.entrance = new CallEntrance(this, backend.capacity(), restored != null, calls.nanoTime);
+        this.succession = new ModeratorSuccession(this);
         this.media = backend.open(this);
     }
 
@@ -159,6 +164,11 @@ public final class HostedCall {
     public void refuseInvalid(CallParticipant from, Iq request, String reason) {
         limits.countInvalid(from.jid());
         refuse(request, StanzaError.of(Condition.BAD_REQUEST, reason));
+    }
+
+    /** Charges a participant for a request that may cause stanzas to all others. Returns false if it exceeds the rate limit. */
+    public boolean admitsBroadcast(CallParticipant from) {
+        return limits.admitsBroadcast(from.jid());
     }
 
     String space() {
@@ -237,6 +247,7 @@ public final class HostedCall {
         }
         Element joined = element("joined")
                 .attribute("mode", mode)
+                .attribute("features", FEATURES)
                 .attribute("locked", String.valueOf(rules.locked()))
                 .attribute("waiting-room", String.valueOf(rules.waitingRoom()))
                 .attribute("muted", newcomer.seat.muted ? "true" : null)
@@ -248,11 +259,17 @@ public final class HostedCall {
     }
 
     void update(CallParticipant participant, ParticipantState state) {
+        boolean changed = !state.equals(participant.state());
         participant.state(state);
         if (!participant.isWaiting()) {
             participant.seat.muted &= !state.audio();
             seats.raiseHand(participant.seat, state.hand());
-            broadcast(participant);
+            if (changed) {
+                broadcast(participant);
+            } else {
+                // Every page confirms a moderator's mute with a presence, which tells the others nothing new.
+                send(presence(participant, participant, null));
+            }
             media.updated(participant);
         }
     }
@@ -267,6 +284,10 @@ public final class HostedCall {
     void changeRole(CallParticipant participant, Role role) {
         participant.seat.role = role;
         broadcast(participant);
+        // Only moderators learn the accounts of the others.
+        participants.values().stream()
+                .filter(other -> other != participant && other.ticket().isSignedIn())
+                .forEach(other -> send(presence(other, participant, null)));
         sendWaitingList(participant);
     }
 
@@ -353,7 +374,7 @@ public final class HostedCall {
     private static Element waitingList(List<CallParticipant> guests) {
         Element.Builder list = element("waiting");
         for (CallParticipant guest : guests) {
-            list.child(element("guest")
+            list.child(identify(element("guest"), guest, true)
                     .attribute("nickname", guest.nickname())
                     .attribute("name", guest.nameOnArrival)
                     .build());
@@ -389,8 +410,9 @@ public final class HostedCall {
                         .attribute("video", state.video())
                         .attribute("screen", state.screen() ? "on" : "off")
                         .attribute("quality", state.quality())
+                        .attribute("reduction", state.reduction() == 0 ? null : String.valueOf(state.reduction()))
                         .build(),
-                Element.of("participant", CallProtocol.NAMESPACE)
+                identify(element("participant"), subject, recipient.isModerator())
                         .attribute("session", subject.session())
                         .attribute("owner", subject.isOwner() ? "true" : null)
                         .attribute("moderator", subject.isModerator() ? "true" : null)
@@ -398,6 +420,13 @@ public final class HostedCall {
                         .child(joined)
                         .build(),
                 status(subject == recipient, null));
+    }
+
+    /** States whether the subject is a guest or has signed in. */
+    private static Element.Builder identify(Element.Builder element, CallParticipant subject, boolean withAccount) {
+        boolean signedIn = subject.ticket().isSignedIn();
+        return element.attribute("identity", signedIn ? "user" : "guest")
+                .attribute("account", signedIn && withAccount ? subject.ticket().account() : null);
     }
 
     private Presence departure(CallParticipant subject, CallParticipant recipient, Departure reason) {

@@ -1,5 +1,7 @@
 package org.trestle.bridge.call;
 
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,13 +53,19 @@ final class ModerationHandler {
             }
             case "admit", "refuse" -> answer(iq, call, decide(call, nickname, action.equals("admit")));
             case "mute", "lower-hand", "promote", "demote" -> answer(iq, call, change(call, sender, nickname, action));
+            case "mute-all" -> {
+                muteAll(call, sender);
+                call.send(iq.result());
+            }
+            case "admit-all" -> answer(iq, call, admitAll(call, request));
+            case "end" -> end(iq, call, sender);
             case "remove" -> remove(iq, call, sender, call.participant(nickname));
             default ->
                 call.refuseInvalid(
                         sender,
                         iq,
-                        "the action must be mute, lower-hand, remove, admit, refuse, promote, demote, lock, unlock, "
-                                + "waiting-room-on or waiting-room-off");
+                        "the action must be mute, mute-all, lower-hand, remove, admit, admit-all, refuse, promote, demote, lock, unlock, "
+                                + "waiting-room-on, waiting-room-off or end");
         }
     }
 
@@ -105,6 +113,38 @@ final class ModerationHandler {
             call.changeRole(target, action.equals("promote") ? Role.MODERATOR : Role.PARTICIPANT);
         }
         return null;
+    }
+
+    /** Mutes everybody else who can be heard. A shared screen may have sound too. */
+    private static void muteAll(HostedCall call, CallParticipant sender) {
+        for (CallParticipant target : call.participants()) {
+            if (target != sender && (target.state().audio() || target.state().screen())) {
+                change(call, sender, target.nickname(), "mute");
+            }
+        }
+    }
+
+    /** Admits the guests that the request lists, so that nobody enters whom the moderator has not seen in the waiting room. */
+    private static @Nullable StanzaError admitAll(HostedCall call, Element request) {
+        Set<String> listed = request.children().stream()
+                .map(guest -> String.valueOf(guest.attribute("nickname")))
+                .collect(Collectors.toSet());
+        for (CallParticipant guest : call.seats.waiting()) {
+            if (listed.contains(guest.nickname()) && !call.entrance.admit(guest)) {
+                return CallEntrance.FULL;
+            }
+        }
+        return null;
+    }
+
+    private void end(Iq iq, HostedCall call, CallParticipant sender) {
+        if (!sender.isOwner() && call.participants().stream().anyMatch(CallParticipant::isOwner)) {
+            call.refuse(
+                    iq,
+                    StanzaError.of(Condition.FORBIDDEN, "while the owner is in the call, only the owner may end it"));
+        } else {
+            record(iq, call, "end", "true", () -> calls.close(call, "a moderator has ended it"));
+        }
     }
 
     private void remove(Iq iq, HostedCall call, CallParticipant sender, @Nullable CallParticipant target) {

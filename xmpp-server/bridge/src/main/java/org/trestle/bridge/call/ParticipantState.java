@@ -18,6 +18,7 @@ import org.trestle.protocol.xml.Element;
  * @param screen whether the participant shares the screen beside the camera
  * @param hand whether the participant's hand is raised
  * @param quality the participant's own rating of its connection: {@code good}, {@code fair}, {@code poor} or null
+ * @param reduction by how many steps the participant's computer, which is overloaded, asks the others to reduce their video
  */
 public record ParticipantState(
         String name,
@@ -25,7 +26,8 @@ public record ParticipantState(
         String video,
         boolean screen,
         boolean hand,
-        @Nullable String quality) {
+        @Nullable String quality,
+        int reduction) {
     static final String NICK = "http://jabber.org/protocol/nick";
     static final String NAME_RULE =
             "the name must have 1 to 80 characters, without angle brackets or control characters";
@@ -37,6 +39,8 @@ public record ParticipantState(
     private static final Pattern INVISIBLE = Pattern.compile("[\\p{Z}\\p{Cf}]*");
     private static final List<String> VIDEO_SOURCES = List.of("camera", "screen", "nothing");
     private static final List<String> QUALITIES = List.of("good", "fair", "poor");
+
+    private static final List<String> REDUCTIONS = List.of("", "1", "2");
 
     /** Returns the state in a presence, or null if the name violates {@link #NAME_RULE}. */
     static @Nullable ParticipantState of(Presence presence) {
@@ -54,7 +58,8 @@ public record ParticipantState(
                 VIDEO_SOURCES.contains(video) ? video : "nothing",
                 attribute(media, "screen").equals("on"),
                 presence.child("hand", CallProtocol.NAMESPACE) != null,
-                QUALITIES.contains(quality) ? quality : null);
+                QUALITIES.contains(quality) ? quality : null,
+                Math.max(0, REDUCTIONS.indexOf(attribute(media, "reduction"))));
     }
 
     private static String attribute(@Nullable Element media, String name) {
@@ -62,10 +67,10 @@ public record ParticipantState(
     }
 
     ParticipantState muted() {
-        return new ParticipantState(name, false, video, screen, hand, quality);
+        return new ParticipantState(name, false, video, screen, hand, quality, reduction);
     }
 
     ParticipantState withHandLowered() {
-        return new ParticipantState(name, audio, video, screen, false, quality);
+        return new ParticipantState(name, audio, video, screen, false, quality, reduction);
     }
 }

@@ -102,7 +102,7 @@ final class FeedSubscription {
             return;
         }
         Map<FeedStream, Choice> wanted = wanted();
-        subscribed.removeIf(stream -> !room.hasFeed(stream.feed()));
+        subscribed.removeIf(stream -> room.publisherOf(stream.feed()) == null);
         List<FeedStream> endedScreens = subscribed.stream()
                 .filter(stream -> stream.source().belongsToScreen() && !wanted.containsKey(stream))
                 .toList();
@@ -133,7 +133,7 @@ final class FeedSubscription {
         Map<FeedStream, Choice> wanted = new LinkedHashMap<>();
         int screens = 0;
         for (JanusParticipant publisher : room.publishers()) {
-            if (publisher == owner) {
+            if (publisher.participant == owner.participant) {
                 continue;
             }
             boolean withScreen = publisher.sharesScreen() && ++screens <= MAX_SCREENS;
@@ -141,7 +141,7 @@ final class FeedSubscription {
             boolean cameraIsScreen = publisher.participant.state().video().equals("screen");
             for (FeedSource source : FeedSource.values()) {
                 if (withScreen || !source.belongsToScreen()) {
-                    FeedStream stream = new FeedStream(publisher.participant.session(), source);
+                    FeedStream stream = new FeedStream(publisher.feed(), source);
                     boolean isScreen = cameraIsScreen || source.belongsToScreen();
                     int pixels = heights.getOrDefault(stream, DEFAULT_TILE_PIXELS);
                     wanted.put(stream, new Choice(selector.select(pixels, isScreen), isScreen));
@@ -226,11 +226,16 @@ final class FeedSubscription {
                 mids.put(new FeedStream(feed, source), stream.text("mid"));
             }
         }
-        mids.forEach((stream, mid) -> offer.child(JanusParticipant.element("stream")
-                .attribute("mid", mid)
-                .attribute("feed", stream.feed())
-                .attribute("source", stream.source().protocolName())
-                .build()));
+        mids.forEach((stream, mid) -> {
+            // Janus may still list a feed that its participant has replaced, and the page would confuse the two.
+            if (room.publisherOf(stream.feed()) != null) {
+                offer.child(JanusParticipant.element("stream")
+                        .attribute("mid", mid)
+                        .attribute("feed", JanusParticipant.sessionOf(stream.feed()))
+                        .attribute("source", stream.source().protocolName())
+                        .build());
+            }
+        });
         choices.keySet().retainAll(mids.keySet());
         unansweredOffer = sdp;
         answerTimeout = room.backend.loop.schedule(

@@ -24,8 +24,8 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 
 /**
- * A participant's session in a Janus room, from a join until the participant leaves or rejoins. It handles the
- * browser's requests and publishes the browser's media. Every failure ends the session and asks the browser to rejoin.
+ * One generation of a participant's two connections to a Janus room. It handles the browser's requests and publishes the
+ * browser's media. A failure of the current generation asks the browser to rejoin, and that of a replacement ends only itself.
  * The protocol is described in docs/reference/media-protocol.md. Confined to the event loop.
  */
 final class JanusParticipant {
@@ -44,10 +44,13 @@ final class JanusParticipant {
     static final Duration SCREEN_LINGER = Duration.ofSeconds(10);
 
     private static final Logger log = LoggerFactory.getLogger(JanusParticipant.class);
-    private static final List<String> REQUESTS = List.of("publish", "answer", "candidate", "view");
+    private static final List<String> REQUESTS = List.of("publish", "answer", "candidate", "view", "switch", "discard");
     private static final int MAX_TILE_PIXELS = 9999;
 
     final CallParticipant participant;
+
+    /** Starts at 0 with each join, and grows when the browser replaces its connections. */
+    final int generation;
 
     private final JanusRoom room;
     private final HostedCall call;
@@ -65,7 +68,8 @@ final class JanusParticipant {
     private boolean mutedInJanus;
     private boolean closed;
 
-    JanusParticipant(JanusRoom room, CallParticipant participant) {
+    JanusParticipant(JanusRoom room, CallParticipant participant, int generation) {
+        this.generation = generation;
         this.room = room;
         this.call = room.call;
         this.participant = participant;
@@ -82,6 +86,16 @@ final class JanusParticipant {
                 .orElse(null);
     }
 
+    /** Returns the ID of the feed in Janus. Pages know a feed only by the participant's session ID. */
+    String feed() {
+        return generation == 0 ? participant.session() : participant.session() + "." + generation;
+    }
+
+    static String sessionOf(String feed) {
+        int dot = feed.indexOf('.');
+        return dot < 0 ? feed : feed.substring(0, dot);
+    }
+
     static Element.Builder element(String name) {
         return Element.of(name, NAMESPACE);
     }
@@ -96,10 +110,24 @@ final class JanusParticipant {
                 case "publish" -> publish(iq, SdpSanitizer.offer(request.text()));
                 case "answer" -> reply(iq, subscription.answer(number(request, "version", 999_999), request.text()));
                 case "candidate" -> candidate(iq, request);
+                case "switch" -> {
+                    room.switchTo(this);
+                    call.send(iq.result());
+                }
+                case "discard" -> discard(iq);
                 default -> view(iq, request);
             }
         } catch (MalformedSdpException malformed) {
             call.refuseInvalid(participant, iq, "the request is malformed: " + malformed.getMessage());
+        }
+    }
+
+    private void discard(Iq iq) {
+        if (room.isCurrent(this)) {
+            call.refuse(iq, StanzaError.of(Condition.CONFLICT, "only a replacement can be discarded"));
+        } else {
+            close();
+            call.send(iq.result());
         }
     }
 
@@ -115,15 +143,7 @@ final class JanusParticipant {
             offersScreen = SdpSanitizer.offersScreen(offer);
             answer = connection
                     .message(
-                            Map.of(
-                                    "request",
-                                    "joinandconfigure",
-                                    "ptype",
-                                    "publisher",
-                                    "room",
-                                    room.id,
-                                    "id",
-                                    participant.session()),
+                            Map.of("request", "joinandconfigure", "ptype", "publisher", "room", room.id, "id", feed()),
                             Map.of("type", "offer", "sdp", offer, "rid_order", "lmh"))
                     .thenCompose(joined -> {
                         answered = true;
@@ -176,12 +196,13 @@ final class JanusParticipant {
         }
         Map<FeedSubscription.FeedStream, Integer> heights = new HashMap<>();
         for (Element tile : tiles) {
-            String feed = String.valueOf(tile.attribute("feed"));
+            JanusParticipant publisher = room.participant(String.valueOf(tile.attribute("feed")));
             int height = number(tile, "height", MAX_TILE_PIXELS);
-            if (room.hasFeed(feed)) {
+            if (publisher != null) {
                 boolean isScreen = FeedSource.SCREEN.protocolName().equals(tile.attribute("source"));
                 heights.put(
-                        new FeedSubscription.FeedStream(feed, isScreen ? FeedSource.SCREEN : FeedSource.CAMERA),
+                        new FeedSubscription.FeedStream(
+                                publisher.feed(), isScreen ? FeedSource.SCREEN : FeedSource.CAMERA),
                         height);
             }
         }
@@ -245,7 +266,7 @@ final class JanusParticipant {
                         "room",
                         room.id,
                         "id",
-                        participant.session(),
+                        feed(),
                         "mid",
                         FeedSource.MICROPHONE.mid(),
                         "mute",
@@ -301,7 +322,9 @@ final class JanusParticipant {
 
     /** Sends an IQ request to the participant's browser. The response carries no information and is ignored. */
     void send(Element.Builder request) {
-        Element element = request.attribute("session", participant.session()).build();
+        Element element = request.attribute("session", participant.session())
+                .attribute("generation", generation == 0 ? null : String.valueOf(generation))
+                .build();
         call.send(Iq.of(
                 Iq.Type.SET, call.jid(), participant.jid(), UUID.randomUUID().toString(), element));
     }
@@ -312,8 +335,7 @@ final class JanusParticipant {
      */
     void janusLost() {
         if (sending != null && !closed) {
-            close();
-            call.requestRejoin(participant);
+            abort();
         }
     }
 
@@ -325,8 +347,20 @@ final class JanusParticipant {
 
     void fail(String reason) {
         if (!closed) {
-            log.info("call {}: {} must rejoin: {}", call.id(), participant.jid().bare(), reason);
-            close();
+            if (room.isCurrent(this)) {
+                log.info(
+                        "call {}: {} must rejoin: {}",
+                        call.id(),
+                        participant.jid().bare(),
+                        reason);
+            }
+            abort();
+        }
+    }
+
+    private void abort() {
+        close();
+        if (room.isCurrent(this)) {
             call.requestRejoin(participant);
         }
     }

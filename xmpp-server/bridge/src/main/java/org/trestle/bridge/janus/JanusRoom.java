@@ -1,10 +1,13 @@
 package org.trestle.bridge.janus;
 
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.bridge.call.CallMedia;
 import org.trestle.bridge.call.CallParticipant;
@@ -27,8 +30,14 @@ final class JanusRoom implements CallMedia {
     /** The room's ID in Janus. It is not the call's ID, because a call can reopen before its room is destroyed. */
     final String id = UUID.randomUUID().toString();
 
-    /** The participants by their session ID, which is also the ID of their feed in Janus. */
+    /** The participants' current connections by their session ID. */
     private final Map<String, JanusParticipant> participants = new LinkedHashMap<>();
+
+    /**
+     * The connections that a page is establishing beside its current ones, which have stalled, by the session ID. Nobody
+     * subscribes to their feed until the page switches to them.
+     */
+    private final Map<String, JanusParticipant> replacements = new HashMap<>();
 
     private @Nullable CompletionStage<Instance> created;
 
@@ -41,8 +50,8 @@ final class JanusRoom implements CallMedia {
     /** Creates the room in Janus if it does not exist yet, and returns the Janus instance that hosts it. */
     CompletionStage<Instance> create() {
         if (created == null || created.toCompletableFuture().isCompletedExceptionally()) {
-            // Allow more publishers than participants, because a participant who rejoins publishes again before Janus
-            // has removed its earlier feed.
+            // Allow more publishers than participants, because a participant who rejoins or replaces its
+            // connections publishes again before Janus has removed its earlier feed.
             Map<String, ?> request = Map.of(
                     "request",
                     "create",
@@ -51,13 +60,15 @@ final class JanusRoom implements CallMedia {
                     "is_private",
                     true,
                     "publishers",
-                    2 * capacity,
+                    3 * capacity,
                     "bitrate",
                     MAX_BITS_PER_SECOND,
                     "audiocodec",
                     "opus",
                     "videocodec",
-                    "vp8",
+                    "vp8,h264",
+                    "h264_profile",
+                    "42e01f",
                     "opus_fec",
                     true);
             created = backend.instance()
@@ -72,11 +83,29 @@ final class JanusRoom implements CallMedia {
      */
     void reset() {
         created = null;
-        List.copyOf(participants.values()).forEach(JanusParticipant::janusLost);
+        all().forEach(JanusParticipant::janusLost);
     }
 
-    boolean hasFeed(String feed) {
-        return participants.containsKey(feed);
+    private List<JanusParticipant> all() {
+        return Stream.concat(participants.values().stream(), replacements.values().stream())
+                .toList();
+    }
+
+    /** Returns the current connections of the participant with this session ID, or null. */
+    @Nullable
+    JanusParticipant participant(String session) {
+        return participants.get(session);
+    }
+
+    /** Returns the participant whose current feed has this ID in Janus, or null. */
+    @Nullable
+    JanusParticipant publisherOf(String feed) {
+        JanusParticipant publisher = participants.get(JanusParticipant.sessionOf(feed));
+        return publisher != null && publisher.feed().equals(feed) ? publisher : null;
+    }
+
+    boolean isCurrent(JanusParticipant connections) {
+        return participants.get(connections.participant.session()) == connections;
     }
 
     int size() {
@@ -91,7 +120,7 @@ final class JanusRoom implements CallMedia {
     }
 
     void publishersChanged() {
-        List.copyOf(participants.values()).forEach(JanusParticipant::updateSubscription);
+        all().forEach(JanusParticipant::updateSubscription);
     }
 
     @Override
@@ -106,22 +135,23 @@ final class JanusRoom implements CallMedia {
 
     @Override
     public void joined(CallParticipant participant) {
-        participants.put(participant.session(), new JanusParticipant(this, participant));
+        participants.put(participant.session(), new JanusParticipant(this, participant, 0));
     }
 
     @Override
     public void updated(CallParticipant participant) {
-        JanusParticipant updated = participants.get(participant.session());
-        if (updated != null) {
-            updated.stateChanged();
-        }
+        all().stream().filter(each -> each.participant == participant).forEach(JanusParticipant::stateChanged);
     }
 
     @Override
     public void left(CallParticipant participant) {
-        JanusParticipant left = participants.remove(participant.session());
-        if (left != null) {
-            left.close();
+        close(replacements.remove(participant.session()));
+        close(participants.remove(participant.session()));
+    }
+
+    private static void close(@Nullable JanusParticipant connections) {
+        if (connections != null) {
+            connections.close();
         }
     }
 
@@ -134,7 +164,41 @@ final class JanusRoom implements CallMedia {
         } else if (!from.session().equals(element.attribute("session"))) {
             call.refuse(request, StanzaError.of(Condition.CONFLICT, "this request belongs to an earlier session"));
         } else {
-            sender.handle(request, element);
+            dispatch(sender, request, element);
+        }
+    }
+
+    /** Passes a request to the connections whose generation it names. A newer generation begins with its offer. */
+    private void dispatch(JanusParticipant current, Iq iq, Element request) {
+        String named = Objects.requireNonNullElse(request.attribute("generation"), "0");
+        if (!named.matches("[0-9]{1,6}")) {
+            call.refuseInvalid(
+                    current.participant, iq, "the request is malformed: generation must be a number from 0 to 999999");
+            return;
+        }
+        int generation = Integer.parseInt(named);
+        JanusParticipant newest = replacements.getOrDefault(current.participant.session(), current);
+        if (generation == current.generation) {
+            current.handle(iq, request);
+        } else if (generation == newest.generation) {
+            newest.handle(iq, request);
+        } else if (generation < newest.generation || !request.name().equals("publish")) {
+            call.refuse(iq, StanzaError.of(Condition.CONFLICT, "this request belongs to other connections"));
+        } else if (!call.admitsBroadcast(current.participant)) {
+            call.refuse(iq, StanzaError.of(Condition.POLICY_VIOLATION, "too many new connections; wait a minute"));
+        } else {
+            JanusParticipant replacement = new JanusParticipant(this, current.participant, generation);
+            close(replacements.put(current.participant.session(), replacement));
+            replacement.handle(iq, request);
+        }
+    }
+
+    /** Makes a replacement current, so that the others subscribe to its feed. A duplicate of the request has no effect. */
+    void switchTo(JanusParticipant replacement) {
+        String session = replacement.participant.session();
+        if (replacements.remove(session, replacement)) {
+            close(participants.put(session, replacement));
+            publishersChanged();
         }
     }
 

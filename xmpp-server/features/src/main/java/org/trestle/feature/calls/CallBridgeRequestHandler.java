@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,6 @@ import org.trestle.feature.calls.space.GuestPolicy;
 import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceException;
-import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.protocol.call.CallProtocol;
 import org.trestle.protocol.call.Seat;
@@ -171,6 +171,7 @@ final class CallBridgeRequestHandler {
                 .attribute("locked", String.valueOf(call.locked()))
                 .attribute("members", String.valueOf(call.members().size()))
                 .attribute("waiting-room", String.valueOf(call.hasWaitingRoom(grants.space())))
+                .attribute("admit-users", grants.space().admitsUsers() ? "true" : null)
                 .attribute("waiting", String.valueOf(call.seating().waiting()))
                 .attribute("seats", seats == null ? "unknown" : String.valueOf(seats.size()))
                 .attribute("grants", String.join(" ", grants.all()));
@@ -201,15 +202,7 @@ final class CallBridgeRequestHandler {
     }
 
     private static Element state(LiveCall call, AdmissionGrants grants) {
-        MeetingSpace space = grants.space();
-        boolean byCallId = grants.guestByCallId() != null && space.get(MeetingSpaceField.CALL_ID) != null;
-        Element.Builder claim = claim(call, grants)
-                .child(Element.of("invitation", CallProtocol.NAMESPACE)
-                        .attribute("name", space.displayName())
-                        .attribute("path", grants.link() == null ? null : space.linkPath())
-                        .attribute("call", byCallId ? space.get(MeetingSpaceField.CALL_ID) : null)
-                        .attribute("passcode", byCallId ? space.get(MeetingSpaceField.PASSCODE) : null)
-                        .build());
+        Element.Builder claim = claim(call, grants).child(grants.invitation().build());
         for (Seat seat : Objects.requireNonNullElse(call.seating().seats(), List.<Seat>of())) {
             claim.child(seat.element(CallProtocol.NAMESPACE));
         }
@@ -247,13 +240,15 @@ final class CallBridgeRequestHandler {
         });
     }
 
-    /** Records that a moderator has switched the lock or the waiting room of a call, or has removed an account from it. */
+    /** Records that a moderator has switched the lock or the waiting room of a call, has removed an account, or has ended the call. */
     void moderate(IqRequest request) {
         fromBridge(request, domain -> {
             Element element = request.element();
             if (element.attribute("remove") != null) {
                 String account = attribute(element, "remove", TEXT);
                 update(request, domain, call -> call.withRemoved(account));
+            } else if ("true".equals(element.attribute("end"))) {
+                change(request, call -> calls.end(requireHostedBy(domain, call)));
             } else if (element.attribute("waiting-room") != null) {
                 boolean on = attribute(element, "waiting-room", WORD).equals("true");
                 MeetingSpaceStore.requireUpgradedCluster(cluster.level(), "a waiting room");
@@ -266,24 +261,30 @@ final class CallBridgeRequestHandler {
     }
 
     private void update(IqRequest request, String domain, UnaryOperator<LiveCall> change) {
+        change(request, call -> calls.update(call, current -> change.apply(requireHostedBy(domain, current))));
+    }
+
+    private static LiveCall requireHostedBy(String domain, LiveCall call) {
+        if (!call.bridge().equals(domain)) {
+            throw new MeetingSpaceException(ErrorCategory.MISSING, "another call bridge hosts the call");
+        }
+        return call;
+    }
+
+    /** Applies a change to the call that the request names, and answers with its outcome. */
+    private void change(IqRequest request, Function<LiveCall, CompletionStage<?>> change) {
         LiveCall call = calls.inSpace(attribute(request.element(), "space", WORD));
         if (call == null || !call.id().equals(request.element().attribute("call"))) {
             request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "the call has ended"));
             return;
         }
-        calls.update(call, current -> {
-                    if (!current.bridge().equals(domain)) {
-                        throw new MeetingSpaceException(ErrorCategory.MISSING, "another call bridge hosts the call");
-                    }
-                    return change.apply(current);
-                })
-                .whenComplete((done, failure) -> {
-                    if (failure == null) {
-                        request.answer();
-                    } else {
-                        refuse(request, failure);
-                    }
-                });
+        change.apply(call).whenComplete((done, failure) -> {
+            if (failure == null) {
+                request.answer();
+            } else {
+                refuse(request, failure);
+            }
+        });
     }
 
     private static void refuse(IqRequest request, Throwable failure) {

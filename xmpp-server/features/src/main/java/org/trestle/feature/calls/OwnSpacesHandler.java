@@ -21,6 +21,7 @@ import org.trestle.feature.calls.space.MeetingSpaceException;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.calls.space.OwnSpaceStore;
+import org.trestle.feature.qrcode.QrCodeText;
 import org.trestle.protocol.call.CallProtocol;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.StanzaError;
@@ -29,14 +30,20 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
 
-/** Handles the requests with which registered users manage their own spaces. Each answer lists those spaces. Thread-safe. */
+/** Handles the requests with which registered users manage their own spaces. Thread-safe. */
 final class OwnSpacesHandler {
     /** The fields that an owner may set. Call IDs and URIs are scarce names, so only the operator chooses them. */
     private static final Map<String, MeetingSpaceField> ATTRIBUTES = Map.of(
-            "name", MeetingSpaceField.NAME,
-            "passcode", MeetingSpaceField.PASSCODE,
-            "guests", MeetingSpaceField.NON_MEMBER_ACCESS,
-            "waiting-room", MeetingSpaceField.WAITING_ROOM);
+            "name",
+            MeetingSpaceField.NAME,
+            "passcode",
+            MeetingSpaceField.PASSCODE,
+            "guests",
+            MeetingSpaceField.NON_MEMBER_ACCESS,
+            "waiting-room",
+            MeetingSpaceField.WAITING_ROOM,
+            "admit-users",
+            MeetingSpaceField.ADMIT_USERS);
 
     private final FeatureServices services;
     private final OwnSpaceStore spaces;
@@ -58,9 +65,30 @@ final class OwnSpacesHandler {
 
     void list(IqRequest request) {
         String user = authorize(request);
-        if (user != null) {
-            request.answer(listOf(user));
+        if (user == null) {
+            return;
         }
+        String invited = request.element().attribute("invitation");
+        if (invited == null) {
+            request.answer(listOf(user));
+        } else {
+            answerWithInvitation(request, user, invited);
+        }
+    }
+
+    private void answerWithInvitation(IqRequest request, String user, String id) {
+        MeetingSpace space = spaces.find(user, id);
+        if (space == null) {
+            request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "you have no such space"));
+            return;
+        }
+        AdmissionGrants grants = new AdmissionGrants(space, policy.get(), space.admitsNonMembers());
+        Element.Builder invitation = grants.invitation();
+        if (grants.link() != null) {
+            String link = Objects.requireNonNullElse(request.element().attribute("origin"), "") + space.linkPath();
+            invitation.attribute("link", link).attribute("qr", QrCodeText.rows(link));
+        }
+        request.answer(invitation.build());
     }
 
     void change(IqRequest request) {
@@ -116,6 +144,9 @@ final class OwnSpacesHandler {
         if (action.equals("add") || "true".equals(values.get(MeetingSpaceField.WAITING_ROOM))) {
             MeetingSpaceStore.requireUpgradedCluster(services.cluster().level(), "this change");
         }
+        if ("true".equals(values.get(MeetingSpaceField.ADMIT_USERS))) {
+            MeetingSpaceStore.requireAdmissionOfUsers(services.cluster().level());
+        }
         return switch (action) {
             case "add" -> spaces.add(user, values);
             case "set" -> spaces.change(user, id, values, "true".equals(request.attribute("new-link")));
@@ -144,6 +175,7 @@ final class OwnSpacesHandler {
                             String.valueOf(new AdmissionGrants(space, rules, space.admitsNonMembers()).link() != null))
                     .attribute("guests", String.valueOf(space.admitsNonMembers()))
                     .attribute("waiting-room", String.valueOf(space.hasWaitingRoom()))
+                    .attribute("admit-users", String.valueOf(space.admitsUsers()))
                     .attribute(
                             "participants",
                             String.valueOf(call == null ? 0 : call.members().size()))

@@ -89,6 +89,11 @@ public record AdmissionTicket(
                 Kind.RECEIPT, space, call, bridge, instance, account, nickname, owner, expires, nonce, grant, network);
     }
 
+    /** Returns whether the holder has signed in to a registered account, and is therefore not a guest. */
+    public boolean isSignedIn() {
+        return network.equals(account);
+    }
+
     public String sign(String secret) {
         byte[] payload = FORMAT.write(out -> {
             for (String field : new String[] {kind.name(), space, call, bridge, instance, account, nickname}) {

@@ -44,8 +44,16 @@ public record MeetingSpaceAndCallStores(
 
     /** Refuses a setting that a node of an earlier release would ignore. */
     void requireUpgradedCluster(String setting) throws ConsoleException {
+        require(() -> MeetingSpaceStore.requireUpgradedCluster(cluster.level(), setting));
+    }
+
+    void requireAdmissionOfUsers() throws ConsoleException {
+        require(() -> MeetingSpaceStore.requireAdmissionOfUsers(cluster.level()));
+    }
+
+    private static void require(Runnable check) throws ConsoleException {
         try {
-            MeetingSpaceStore.requireUpgradedCluster(cluster.level(), setting);
+            check.run();
         } catch (MeetingSpaceException refused) {
             throw new ConsoleException(refused.category(), String.valueOf(refused.getMessage()));
         }

@@ -33,7 +33,7 @@ import org.trestle.runtime.shell.ConsoleException;
 /** The {@code space} commands, which manage spaces and the guest policy. */
 public final class MeetingSpaceCommands implements Subsystem {
     private static final String FIELD_OPTIONS =
-            "[--call-id ID] [--passcode PASSWORD] [--owner JID] [--owner-group GROUP] [--uri URI] [--secondary-uri URI] [--guests SWITCH] [--waiting-room SWITCH]";
+            "[--call-id ID] [--passcode PASSWORD] [--owner JID] [--owner-group GROUP] [--uri URI] [--secondary-uri URI] [--guests SWITCH] [--waiting-room SWITCH] [--admit-users SWITCH]";
     private static final String NEW_LINK = "--new-link";
     private static final int MAX_DERIVED_URI_CHARS = 64;
     private static final Map<String, MeetingSpaceField> TEXT_OPTIONS = Map.of(
@@ -93,6 +93,11 @@ public final class MeetingSpaceCommands implements Subsystem {
                     "waitingRoom",
                     OutputSchema.FLAG,
                     view -> view.space().hasWaitingRoom())
+            .optional(
+                    "Users skip waiting",
+                    "admitUsers",
+                    OutputSchema.FLAG,
+                    view -> view.space().admitsUsers() ? Boolean.TRUE : null)
             .optional("Participants", "participants", OutputSchema.NUMBER, view -> participants(view.call()))
             .optional("secret", OutputSchema.TEXT, view -> view.secret(MeetingSpaceField.SECRET))
             .optional("Join link", "link", OutputSchema.TEXT, SpaceView::link);
@@ -345,6 +350,13 @@ public final class MeetingSpaceCommands implements Subsystem {
                 services.requireUpgradedCluster("a waiting room");
             }
             values.put(MeetingSpaceField.WAITING_ROOM, on ? "true" : "");
+        }
+        if (request.has("--admit-users")) {
+            boolean on = request.isOn("--admit-users");
+            if (on) {
+                services.requireAdmissionOfUsers();
+            }
+            values.put(MeetingSpaceField.ADMIT_USERS, on ? "true" : "");
         }
         return values;
     }

@@ -12,6 +12,8 @@ import org.trestle.feature.calls.space.GuestPolicy;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.protocol.call.CallProtocol;
+import org.trestle.protocol.xml.Element;
 
 /**
  * The ways into a space that are open now. A <i>grant</i> is a fingerprint of one way and of its credential. Tickets,
@@ -64,6 +66,16 @@ public record AdmissionGrants(MeetingSpace space, GuestPolicy policy, boolean ad
         return Stream.of(owner(), ownerGroup(), link(), userByCallId(), guestByCallId())
                 .filter(Objects::nonNull)
                 .toList();
+    }
+
+    /** Returns the {@code <invitation/>} element, which names the ways of joining that are open to guests. */
+    public Element.Builder invitation() {
+        boolean byCallId = guestByCallId() != null && space.get(MeetingSpaceField.CALL_ID) != null;
+        return Element.of("invitation", CallProtocol.NAMESPACE)
+                .attribute("name", space.displayName())
+                .attribute("path", link() == null ? null : space.linkPath())
+                .attribute("call", byCallId ? space.get(MeetingSpaceField.CALL_ID) : null)
+                .attribute("passcode", byCallId ? space.get(MeetingSpaceField.PASSCODE) : null);
     }
 
     private @Nullable String byCallId(String way) {

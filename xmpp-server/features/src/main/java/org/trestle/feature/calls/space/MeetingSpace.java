@@ -50,6 +50,11 @@ public record MeetingSpace(String id, Map<MeetingSpaceField, String> values) {
         return "true".equals(get(MeetingSpaceField.WAITING_ROOM));
     }
 
+    /** Returns whether users who have signed in skip the waiting room. */
+    public boolean admitsUsers() {
+        return "true".equals(get(MeetingSpaceField.ADMIT_USERS));
+    }
+
     /** Returns the join link without its origin. It contains the secret. */
     public String linkPath() {
         return "/join/" + joinId() + "?secret=" + get(MeetingSpaceField.SECRET);

@@ -28,6 +28,8 @@ public enum MeetingSpaceField {
     OWNER_GROUP("ownerGroup", "owning group"),
     /** Whether newcomers wait until a moderator admits them. */
     WAITING_ROOM("waitingRoom", "waiting room"),
+    /** Whether users who have signed in enter without passing the waiting room. */
+    ADMIT_USERS("admitUsers", "admission of users"),
     /** Whether the owner has created the space, which is then deleted with the owner's account. */
     PERSONAL("personal", "personal space"),
     /** Stored only for compatibility with scripts written for Cisco Meeting Server; it has no effect. */
@@ -56,7 +58,7 @@ public enum MeetingSpaceField {
 
     /** Returns whether {@code /api/v1/coSpaces} has this field. */
     public boolean isInApiV1() {
-        return this != WAITING_ROOM && this != PERSONAL && this != OWNER_GROUP;
+        return this != WAITING_ROOM && this != ADMIT_USERS && this != PERSONAL && this != OWNER_GROUP;
     }
 
     String label() {
@@ -83,7 +85,7 @@ public enum MeetingSpaceField {
             case CALL_ID ->
                 WHITE_SPACE.matcher(asciiDigits(typed)).replaceAll("").toLowerCase(Locale.ROOT);
             case PASSCODE -> asciiDigits(typed).strip();
-            case URI, SECONDARY_URI, NON_MEMBER_ACCESS, WAITING_ROOM ->
+            case URI, SECONDARY_URI, NON_MEMBER_ACCESS, WAITING_ROOM, ADMIT_USERS ->
                 typed.strip().toLowerCase(Locale.ROOT);
             default -> typed.strip();
         };
@@ -124,7 +126,7 @@ public enum MeetingSpaceField {
                         value,
                         SECRET_FORMAT.matcher(value).matches(),
                         "8 to 100 ASCII letters, digits, dots, hyphens or underscores");
-            case NON_MEMBER_ACCESS, WAITING_ROOM, PERSONAL ->
+            case NON_MEMBER_ACCESS, WAITING_ROOM, ADMIT_USERS, PERSONAL ->
                 require(value, value.equals("true") || value.equals("false"), "true or false");
             case OWNER_JID -> {
                 Jid owner = Jid.parse(value);

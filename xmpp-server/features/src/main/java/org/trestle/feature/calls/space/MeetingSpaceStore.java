@@ -85,6 +85,15 @@ public final class MeetingSpaceStore {
         }
     }
 
+    /** Refuses {@link MeetingSpaceField#ADMIT_USERS} while a node would drop that field when it changes the space. */
+    public static void requireAdmissionOfUsers(int level) {
+        if (level < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
+            throw new MeetingSpaceException(
+                    ErrorCategory.CONFLICT,
+                    "admitting users without the waiting room needs this release on every node; finish the upgrade first (\"xmpp cluster status\")");
+        }
+    }
+
     /** Returns all spaces, ordered by name. */
     public List<MeetingSpace> list() {
         return tables.rows(TABLE).stream()

@@ -82,7 +82,8 @@ public final class OwnSpaceStore implements AutoCloseable {
         }
     }
 
-    private @Nullable MeetingSpace find(String owner, String id) {
+    /** Returns a space that the user or one of the user's groups owns, or null. */
+    public @Nullable MeetingSpace find(String owner, String id) {
         MeetingSpace space = spaces.find(id);
         return space != null && spaces.isOwner(space, owner) ? space : null;
     }

@@ -65,7 +65,7 @@ final class MeetingSpacesResource {
             String value = switch (field) {
                 // The name, URIs and call ID are skipped, because summary() has already added them.
                 case NAME, URI, SECONDARY_URI, CALL_ID -> null;
-                case WAITING_ROOM, PERSONAL, OWNER_GROUP -> null;
+                case WAITING_ROOM, ADMIT_USERS, PERSONAL, OWNER_GROUP -> null;
                 case PASSCODE, SECRET -> request.maySeeSecrets() ? space.get(field) : null;
                 case NON_MEMBER_ACCESS -> Boolean.toString(space.admitsNonMembers());
                 case OWNER_JID, CDR_TAG, DEFAULT_LAYOUT -> space.get(field);
