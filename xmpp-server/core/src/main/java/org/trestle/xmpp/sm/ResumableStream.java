@@ -53,6 +53,9 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
 
     private boolean resending;
 
+    /** The stanzas that the stream has queued before the result of the binding. They are rerouted if the binding fails. */
+    private @Nullable List<UnacknowledgedQueue.SentStanza> awaitingBinding;
+
     private volatile @Nullable PushHibernatedSessionState sleep;
 
     private int detachCount;
@@ -147,10 +150,9 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     @Override
     public boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
         if (mode == Mode.DISABLED) {
-            return session.stream().send(stanza);
+            return writeUncounted(stanza, copy);
         }
-        UnacknowledgedQueue.SentStanza sent = new UnacknowledgedQueue.SentStanza(
-                stanza, copy, context.timers().now(), shared.position().getAsLong());
+        UnacknowledgedQueue.SentStanza sent = sentNow(stanza, copy);
         if (mode == Mode.RESTORING) {
             replication.bufferUntilRestored(sent, origin);
             return true;
@@ -176,6 +178,26 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             session.end(null);
         }
         return true;
+    }
+
+    private UnacknowledgedQueue.SentStanza sentNow(Stanza stanza, boolean copy) {
+        return new UnacknowledgedQueue.SentStanza(
+                stanza, copy, context.timers().now(), shared.position().getAsLong());
+    }
+
+    private boolean writeUncounted(Stanza stanza, boolean copy) {
+        boolean isAccepted = session.stream().send(stanza);
+        if (isAccepted && isBinding()) {
+            if (awaitingBinding == null) {
+                awaitingBinding = new ArrayList<>();
+            }
+            awaitingBinding.add(sentNow(stanza, copy));
+        }
+        return isAccepted;
+    }
+
+    private boolean isBinding() {
+        return session.lifecycle().phase() == SessionLifecycle.Phase.BINDING;
     }
 
     @Override
@@ -435,6 +457,10 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         }
         List<UnacknowledgedQueue.SentStanza> left = new ArrayList<>(unacknowledged.drain());
         left.addAll(replication.drainBuffered());
+        if (awaitingBinding != null && isBinding()) {
+            session.stream().takeQueuedStanzas(); // The client may bind again on the same stream.
+            left.addAll(awaitingBinding);
+        }
         if (left.stream().anyMatch(sent -> sent.stanza() instanceof Message && !sent.copy())) {
             replication.stopAfterRerouting(() -> reroute(left));
         } else {
@@ -452,6 +478,9 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
 
     @Override
     public void tick() {
+        if (!isBinding()) {
+            awaitingBinding = null;
+        }
         inbound.sendPartialAckIfOverdue();
         replication.tick();
     }

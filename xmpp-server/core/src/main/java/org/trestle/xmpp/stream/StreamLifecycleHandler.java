@@ -186,7 +186,7 @@ public final class StreamLifecycleHandler implements XmppStream {
         }
     }
 
-    /** Removes and returns the stanzas that were queued during the negotiation. */
+    @Override
     public List<Stanza> takeQueuedStanzas() {
         return output.early().drain();
     }

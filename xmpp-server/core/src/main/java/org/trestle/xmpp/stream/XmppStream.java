@@ -4,6 +4,7 @@ import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.LoginCredential;
@@ -51,6 +52,11 @@ public interface XmppStream {
 
     /** Sends an element that is not a stanza and declares its own namespace. Only streams with a connection send it. */
     default void sendXml(String xml) {}
+
+    /** Removes and returns the stanzas that wait for the end of the negotiation. */
+    default List<Stanza> takeQueuedStanzas() {
+        return List.of();
+    }
 
     /** Returns whether the peer is a connector, which hides a disconnection from its program. Thread-safe. */
     default boolean isFromConnector() {

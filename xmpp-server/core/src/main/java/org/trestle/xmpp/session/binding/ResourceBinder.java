@@ -189,7 +189,7 @@ final class ResourceBinder {
                         SessionAvailabilityCodec.connected(),
                         detachedSessionId(previous));
         bound.whenComplete((binding, failed) -> session.onLoop(() -> {
-            if (failed != null || session.isClosed()) {
+            if (failed != null || session.isClosed() || claim.stream.hasEnded()) {
                 failed(claim, session, failed);
             } else if (binding.isEmpty()) {
                 // Another session bound the resource first, so this one has no directory entry. Mark it as established,
@@ -205,7 +205,7 @@ final class ResourceBinder {
     }
 
     /**
-     * Refuses a binding whose commit has failed. The directory entry may have been committed nevertheless, so its
+     * Refuses a binding whose commit has failed, or whose client has left. The directory entry may have been committed nevertheless, so its
      * removal is also submitted.
      */
     private void failed(BindRequest claim, ClientSession session, @Nullable Throwable failed) {
