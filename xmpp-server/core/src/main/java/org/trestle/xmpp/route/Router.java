@@ -32,6 +32,7 @@ import org.trestle.xmpp.route.MessageArchiver.Takeover;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameType;
+import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RouteOutcome;
@@ -113,18 +114,14 @@ public final class Router implements StanzaRouter {
         link = new RoutingFrameSender(dependencies.cluster().bus(), domains, meters);
         presenceTracker = new PresenceTracker(dependencies, link, meters, domain -> !isLocalDomain(domain));
 
-        FailoverBuffer failoverBuffer = new FailoverBuffer(
-                directory,
-                dependencies.cluster().bus(),
-                dependencies.memory(),
-                dependencies.endpoints()::isExpected,
-                this::realAddressesOf,
-                dependencies.priorities(),
-                new FailoverBuffer.Listener() {
+        FailoverBuffer failoverBuffer =
+                new FailoverBuffer(dependencies, this::realAddressesOf, new FailoverBuffer.Listener() {
                     @Override
                     public void deliver(Binding to, RecipientSelectionMode recipient, Envelope envelope) {
                         if (!delivery.deliverTo(to, recipient, envelope)) {
                             ended(to.session(), recipient, envelope);
+                        } else if (!to.waiting() && !(envelope.source() instanceof OtherNodeStanzaSource)) {
+                            delivery.refreshIfSenderHasMoved(envelope);
                         }
                     }
 

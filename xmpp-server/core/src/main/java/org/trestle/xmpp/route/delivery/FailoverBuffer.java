@@ -14,10 +14,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
@@ -31,7 +33,8 @@ import org.trestle.xmpp.session.FailoverRouting;
 /**
  * Buffers stanzas for a session whose node was lost and whose client has not resumed yet. Each event loop buffers its
  * own stanzas and later releases them in their original order. If the client does not resume soon, the standby node
- * adopts the session and receives the buffered stanzas.
+ * adopts the session and receives the buffered stanzas. New stanzas also wait here during an
+ * {@linkplain UnsettledMoves unsettled move}.
  */
 public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     /** The buffer limit of one event loop. */
@@ -80,6 +83,8 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
 
     private final ClusterSessionDirectory directory;
     private final NodeBus bus;
+    private final Supplier<NodeId> self;
+    private final UnsettledMoves moves;
     private final SessionMemoryBudgets memory;
     private final Predicate<String> isIncoming;
     private final Function<Jid, List<Jid>> sendersOf;
@@ -91,22 +96,16 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     private final Map<String, CompletableFuture<Void>> unforwarded = new ConcurrentHashMap<>();
 
     /**
-     * @param isIncoming whether a session is migrating to this node
      * @param sendersOf returns the real addresses behind the {@code from} of a message, which may be an occupant JID
      */
-    public FailoverBuffer(
-            ClusterSessionDirectory directory,
-            NodeBus bus,
-            SessionMemoryBudgets memory,
-            Predicate<String> isIncoming,
-            Function<Jid, List<Jid>> sendersOf,
-            JidPriorityClassifier priorities,
-            Listener listener) {
-        this.priorities = priorities;
-        this.memory = memory;
-        this.directory = directory;
-        this.bus = bus;
-        this.isIncoming = isIncoming;
+    public FailoverBuffer(RouterDependencies dependencies, Function<Jid, List<Jid>> sendersOf, Listener listener) {
+        this.priorities = dependencies.priorities();
+        this.memory = dependencies.memory();
+        this.directory = dependencies.cluster().directory();
+        this.bus = dependencies.cluster().bus();
+        this.self = dependencies.cluster()::self;
+        this.moves = new UnsettledMoves(bus, dependencies.endpoints()::loops);
+        this.isIncoming = dependencies.endpoints()::isExpected;
         this.sendersOf = sendersOf;
         this.listener = listener;
     }
@@ -123,7 +122,9 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         if (bus.hasPendingReturns()) {
             bus.returnFramesNow(); // Reroute the older stanzas that the node bus could not deliver first.
         }
-        boolean mustWait = to.waiting() || (mayBeArriving && isIncoming.test(to.session()));
+        boolean mustWait = to.waiting()
+                || (mayBeArriving && isIncoming.test(to.session()))
+                || (envelope.hops() == 0 && moves.delays(to.session()));
         if (!mustWait && buffersByLoop.isEmpty()) {
             return false;
         }
@@ -209,6 +210,9 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
 
     /** Releases the stanzas for a session. Must be called on {@code loop}. */
     private void release(EventExecutor loop, Binding of) {
+        if (moves.delays(of.session())) {
+            return;
+        }
         LoopBuffer loopBuffer = buffersByLoop.get(loop);
         SessionQueue buffered = loopBuffer == null ? null : loopBuffer.bySession.remove(of.session());
         if (loopBuffer == null || buffered == null) {
@@ -283,12 +287,21 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     }
 
     @Override
+    public void suspended(Binding before, Binding after) {
+        moves.remove(after.session());
+    }
+
+    @Override
     public void moved(Binding before, Binding after) {
+        if (!before.waiting() && !before.node().equals(self.get())) {
+            moves.add(after.session(), loop -> release(loop, after));
+        }
         releaseAll(after);
     }
 
     @Override
     public void unbound(Binding binding, ClusterSessionDirectory.@Nullable Cause cause) {
+        moves.remove(binding.session());
         releaseAll(binding);
     }
 }

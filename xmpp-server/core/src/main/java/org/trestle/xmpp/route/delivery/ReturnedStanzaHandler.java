@@ -154,20 +154,7 @@ public final class ReturnedStanzaHandler {
         if (!delivery.deliverTo(session, routed.recipient(), rerouted)) {
             delivery.endpointEnded(session.session(), routed.recipient(), rerouted);
         }
-        if (routed.number() == 0 && stanza instanceof Presence presence) {
-            refreshIfSenderHasMoved(presence);
-        }
-    }
-
-    /** A sender may have broadcast newer presence from its next node, which the resent one has just replaced. */
-    private void refreshIfSenderHasMoved(Presence resent) {
-        boolean isState = resent.type() == Presence.Type.AVAILABLE || resent.type() == Presence.Type.UNAVAILABLE;
-        if (isState && resent.from() instanceof FullJid from) {
-            Binding sender = directory.binding(from.bareJid().toString(), from.resource());
-            if (sender != null && !sender.waiting() && !delivery.isLocal(sender.node())) {
-                router.reroute(new Envelope(Presence.of(Presence.Type.PROBE, resent.to(), from), null, 0), "");
-            }
-        }
+        delivery.refreshIfSenderHasMoved(rerouted);
     }
 
     private void message(Message message, Jid to, Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {

@@ -110,6 +110,22 @@ public final class StanzaDispatcher {
                 && link.send(node, recipient, recipient == RecipientSelectionMode.ADDRESS ? null : endpoint, envelope);
     }
 
+    /**
+     * Requests the current presence of a sender whose broadcast has just been delivered late. The sender may have broadcast a
+     * newer one from its next node, which the late one has replaced.
+     */
+    public void refreshIfSenderHasMoved(Envelope late) {
+        if (late.sequenceNumber() == 0
+                && late.stanza() instanceof Presence presence
+                && (presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE)
+                && presence.from() instanceof FullJid from) {
+            Binding sender = directory.binding(from.bareJid().toString(), from.resource());
+            if (sender != null && !sender.waiting() && !isLocal(sender.node())) {
+                reroute.reroute(new Envelope(Presence.of(Presence.Type.PROBE, presence.to(), from), null, 0), "");
+            }
+        }
+    }
+
     /** Delivers a stanza that another node has addressed to a specific endpoint. */
     public void deliverFromNode(@Nullable String endpoint, RecipientSelectionMode recipient, Envelope envelope) {
         Endpoint here = endpoint == null ? null : endpoints.get(endpoint);
