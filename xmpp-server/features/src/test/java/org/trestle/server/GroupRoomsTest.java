@@ -100,6 +100,26 @@ final class GroupRoomsTest extends PushFixture {
         expectNoPush();
     }
 
+    @Test
+    void aMemberWhoBlocksTheRoomGetsNoNotification() throws Exception {
+        new IqRequester(alice).result(Iq.Type.SET, ALICE, enable(SERVICE, "phone", "s3cret"));
+        new IqRequester(alice)
+                .result(Iq.Type.SET, ALICE, "<block xmlns='urn:xmpp:blocking'><item jid='" + ROOM + "'/></block>");
+        alice.closeStream();
+        bob.send(Presence.of(
+                Presence.Type.AVAILABLE,
+                null,
+                Jid.of(ROOM + "/Bob"),
+                Element.parse("<x xmlns='http://jabber.org/protocol/muc'/>")));
+        cluster.settleAll();
+        bob.send(Message.of(
+                Message.Type.GROUPCHAT,
+                null,
+                Jid.of(ROOM),
+                Element.parse("<body xmlns='jabber:client'>Lunch?</body>")));
+        expectNoPush();
+    }
+
     private void awaitBookmark(Peer client, String text, boolean present) throws Exception {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (bookmarks(client).contains(text) != present) {

@@ -143,7 +143,8 @@ public final class RouteHooks {
         return hook == null ? null : hook.filter(originator, stanza);
     }
 
-    boolean blocks(Jid recipient, Jid sender) {
+    /** Returns whether the account of the recipient blocks the sender (XEP-0191). */
+    public boolean blocks(Jid recipient, Jid sender) {
         BiPredicate<Jid, Jid> hook = blockLists;
         return hook != null && hook.test(recipient, sender);
     }

@@ -18,6 +18,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.xmpp.feature.MessageStorageHooks;
+import org.trestle.xmpp.route.RouteHooks;
 
 /**
  * Reports the messages in the rooms of groups as stored for the members, so that their devices without a session get a push
@@ -26,14 +27,17 @@ import org.trestle.xmpp.feature.MessageStorageHooks;
 final class GroupRoomNotifier implements RoomListener {
     private final Tables tables;
     private final MessageStorageHooks hooks;
+    private final RouteHooks routing;
     private final Executor executor;
     private final Map<BareJid, Pending> pending = new ConcurrentHashMap<>();
 
     /** @param author null for a message from the room itself */
-    private record Pending(Message message, @Nullable Jid author) {}
+    private record Pending(
+            Message message, Jid from, @Nullable Jid author) {}
 
     /** @param executor gets at most one task for each room; if it is full, the notification is dropped */
-    GroupRoomNotifier(Tables tables, MessageStorageHooks hooks, Executor executor) {
+    GroupRoomNotifier(Tables tables, MessageStorageHooks hooks, RouteHooks routing, Executor executor) {
+        this.routing = routing;
         this.tables = tables;
         this.hooks = hooks;
         this.executor = executor;
@@ -54,6 +58,7 @@ final class GroupRoomNotifier implements RoomListener {
                                 room,
                                 new Pending(
                                         message,
+                                        from,
                                         author == null ? null : author.jid().bare()))
                         == null) {
             try {
@@ -73,7 +78,8 @@ final class GroupRoomNotifier implements RoomListener {
         Room.decode(row).affiliations().forEach((member, affiliation) -> {
             if (affiliation.atLeast(Affiliation.MEMBER)
                     && Jid.of(member) instanceof BareJid account
-                    && !account.equals(latest.author())) {
+                    && !account.equals(latest.author())
+                    && !routing.blocks(account, latest.from())) {
                 hooks.stored(account, latest.message(), false);
             }
         });

@@ -44,7 +44,10 @@ final class GroupRoomsFeature implements Feature {
         Tables tables = cluster.tables();
         muc.rooms()
                 .listen(new GroupRoomNotifier(
-                        tables, context.storedMessages(), BoundedExecutors.create("group-push", 1, MAX_QUEUED_ROOMS)));
+                        tables,
+                        context.storedMessages(),
+                        context.route(),
+                        BoundedExecutors.create("group-push", 1, MAX_QUEUED_ROOMS)));
 
         GroupBookmarkSync sync = new GroupBookmarkSync(
                 tables, services.accounts(), pubsub.bookmarks(), BoundedExecutors.create("group-bookmarks", 1, 1));
