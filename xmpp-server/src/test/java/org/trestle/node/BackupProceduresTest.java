@@ -115,7 +115,7 @@ final class BackupProceduresTest {
         assertTrue(node.accounts().revocations().isRevoked(SAM, login), "the replaced password loses its sessions");
     }
 
-    /** Each case is a command that creates access, one that takes it away, its table, and its line in the preview. */
+    /** Each case has the commands that create access, one that takes it away, its table, and its line in the preview. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             xmpp user list|xmpp user disable sam|of-account.standing|disabled users: sam@example.com
@@ -125,12 +125,17 @@ final class BackupProceduresTest {
             user add ops admin|user passwd ops|operators|old passwords of operators: ops
             xmpp callbridge add cb1|xmpp callbridge del cb1|callbridges|deleted call bridges and old secrets: cb1
             xmpp component add irc|xmpp component del irc|components|deleted components, old secrets and privileges: irc
+            xmpp callbridge add cb1;xmpp callbridge grant cb1|xmpp callbridge withdraw cb1|callbridge-grants|former grants of call bridges: cb1
+            turn credentials add phone|turn credentials del phone|turn-users|deleted TURN users and old passwords: phone
+            user add ops admin;user ssh enable ops|user ssh disable ops|operators.ssh|former SSH access and keys: ops
             space add Team --call-id 4711|space set 4711 --new-link|spaces|old links and passcodes of spaces: 4711
             """)
     void aLockoutRemainsUntilTheOperatorLiftsIt(String grant, String lockout, String table, String named)
             throws IOException {
         node.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
-        run(0, grant);
+        for (String command : grant.split(";", -1)) {
+            run(0, command);
+        }
         run(0, "backup snapshot noon");
         List<String> granted = values(table);
         run(0, lockout);

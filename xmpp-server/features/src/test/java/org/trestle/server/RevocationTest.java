@@ -47,6 +47,7 @@ import org.trestle.feature.muc.maintenance.RoomAccess;
 import org.trestle.feature.pubsub.store.PubSubAccess;
 import org.trestle.feature.push.PushCapability;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
 
 /** Revokes a login in every way, and checks everything that was derived from it, on two complete servers. */
 @Tag("slow")
@@ -97,6 +98,8 @@ final class RevocationTest extends RealServers {
     @ParameterizedTest
     @EnumSource
     void everythingThatWasDerivedFromTheLoginEnds(Revocation revocation) throws Exception {
+        done(accounts.admin(ALICE, true)); // Only an administrator's link creates an account.
+        cluster.settleAll();
         Wire sleeping = password(0, "phone", REQUEST_TOKEN + BIND2);
         String success = sleeping.until(SUCCESS).group();
         enablePush(sleeping, "phone");
@@ -108,6 +111,16 @@ final class RevocationTest extends RealServers {
         Wire moved = token(1, success, "<resume xmlns='urn:xmpp:sm:3' h='0' previd='" + id + "'/>");
         moved.until("<resumed ");
         Wire bound = bind(token(1, success, ""), "bound");
+        String invitation = bound.send(
+                        "<iq type='set' id='i' to='trestle.test'><command xmlns='http://jabber.org/protocol/commands' node='urn:xmpp:invite#invite'/></iq>")
+                .until("preauth=(\\w+)")
+                .group(1);
+        String relayLogin = servers.get(1).core().features().services().loginReference(Jid.of(ALICE + "/bound"));
+        assertFalse(accounts.revocations().isReferenceRevoked(ALICE, relayLogin));
+        Wire early = new Wire(clients(1));
+        early.send(OPEN).until("</stream:features>");
+        early.send("<iq type='set' id='p'><preauth xmlns='urn:xmpp:pars:0' token='" + invitation + "'/></iq>")
+                .until("<iq(?=[^>]*id='p')[^>]*type='result'");
         Wire waiting = token(1, success, "");
         waiting.until(SUCCESS);
         Wire bob = Wire.client(clients(1), "bob", "desk");
@@ -129,6 +142,11 @@ final class RevocationTest extends RealServers {
                                 + "'/>")
                 .until("<failed xmlns='urn:xmpp:sm:3'");
         assertEquals(Set.of(), pushDevices());
+        assertTrue(accounts.revocations().isReferenceRevoked(ALICE, relayLogin), "the relays refuse its credentials");
+        Wire invitee = new Wire(clients(0));
+        invitee.send(OPEN).until("</stream:features>");
+        invitee.send("<iq type='set' id='p'><preauth xmlns='urn:xmpp:pars:0' token='" + invitation + "'/></iq>")
+                .until("<item-not-found");
         ping(bob);
 
         Wire again = password(1, "phone", BIND2);

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.Tables;
 import org.trestle.feature.upload.catalog.SlotIssuer;
 import org.trestle.feature.upload.catalog.UploadPolicy;
 import org.trestle.net.http.HttpLimits;
@@ -97,6 +98,20 @@ final class UploadHttpTest {
         assertEquals(404, node.put(slots.get(2), content(2)));
         assertEquals(201, node.put(slots.get(3), content(2)));
         assertEquals(200, node.get(slots.get(0).url()).statusCode());
+    }
+
+    @Test
+    void aSlotEndsWhenAllLoginsAreRevoked() throws Exception {
+        Tables tables = node.member.tables();
+        CredentialRevocations revocations = new CredentialRevocations(tables);
+        String alice = UploadCluster.ALICE.toString();
+
+        FileTransferEndpoints.Slot slot = node.service
+                .reserve(UploadCluster.ALICE, revocations.issue(alice, "phone"), "a", 2, null)
+                .toCompletableFuture()
+                .join();
+        revocations.revoke(alice, null).toCompletableFuture().join();
+        assertEquals(404, node.put(slot, content(2)));
     }
 
     @Test
