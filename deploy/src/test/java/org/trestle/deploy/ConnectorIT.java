@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -37,7 +38,7 @@ import org.trestle.deploy.bridge.MixedStanzaFlow;
 /**
  * Runs a slixmpp component and two Smack clients through connectors, while nodes with the default timeouts fail. One client
  * uses stream management and the other does not. Each exchanges messages, presence and IQs with the component, and with the
- * other through a room, as Jicofo and the Videobridge do. Every stanza is checked, and no local connection may break.
+ * other through a room, as Jicofo and the Videobridge do. The component is in that room too. Every stanza is checked, and no local connection may break.
  */
 @Tag("system")
 @Tag("selection")
@@ -48,6 +49,7 @@ final class ConnectorIT {
     private static final String ACCOUNTS = "auth." + JITSI;
     private static final List<String> SERVICES = List.of("focus", "jvb");
     private static final long SEND_INTERVAL_MILLIS = 50;
+    private static final long ROOM_INTERVAL_MILLIS = 500;
     private static final long MAX_MEMORY_MIB = 100;
 
     private final TestResources closing = new TestResources();
@@ -57,6 +59,11 @@ final class ConnectorIT {
     private final Map<List<String>, MixedStanzaFlow> flows = new LinkedHashMap<>();
 
     private final Map<String, SmackService> services = new LinkedHashMap<>();
+
+    // The component's messages to the room, and those that the room has sent back to it.
+    private final AtomicLong roomMessages = new AtomicLong();
+    private final AtomicLong roomEchoes = new AtomicLong();
+
     private Namespaces network;
     private TestCluster cluster;
     private ConnectorProcess ofBridge;
@@ -74,6 +81,7 @@ final class ConnectorIT {
         start();
         sender.scheduleWithFixedDelay(
                 () -> flows.forEach(this::sendNext), 0, SEND_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        sender.scheduleWithFixedDelay(this::sendToRoom, 0, ROOM_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         awaitTraffic("the start");
 
         // Each fault hits the node that serves a program at that moment.
@@ -140,8 +148,7 @@ final class ConnectorIT {
                 closing.add(new SmackService(ofServices, "focus@" + ACCOUNTS, "wrong", false, stanza -> {}));
         assertThrows(SASLErrorException.class, intruder::login);
 
-        bridge = closing.add(new SlixmppComponent(
-                ofBridge.componentPort(), BRIDGE, secret, (from, type, id) -> record("cb1", from, type, id)));
+        bridge = closing.add(new SlixmppComponent(ofBridge.componentPort(), BRIDGE, secret, this::recordAtBridge));
         bridge.await("connected");
         for (String name : SERVICES) {
             boolean managed = name.equals("focus");
@@ -162,6 +169,8 @@ final class ConnectorIT {
                 created.makeInstant();
             }
         }
+        bridge.send("<presence from='" + BRIDGE + "' to='" + ROOM
+                + "/member'><x xmlns='http://jabber.org/protocol/muc'/></presence>");
         for (ConnectorProcess connector : List.of(ofBridge, ofServices)) {
             Await.untilTrue(
                     Await.TIMEOUT,
@@ -197,6 +206,11 @@ final class ConnectorIT {
         }
     }
 
+    private void sendToRoom() {
+        bridge.send("<message from='" + BRIDGE + "' to='" + ROOM + "' type='groupchat' id='r"
+                + roomMessages.incrementAndGet() + "'><body>hello</body></message>");
+    }
+
     private static Stanza stanza(List<String> pair, long number) throws IOException {
         boolean toBridge = pair.get(1).equals("cb1");
         String id = MixedStanzaFlow.id(number);
@@ -218,6 +232,17 @@ final class ConnectorIT {
                 yield ping;
             }
         };
+    }
+
+    private void recordAtBridge(String from, String type, String id) {
+        if (!from.startsWith(ROOM)) {
+            record("cb1", from, type, id);
+        } else if (id.matches("r[0-9]+") && (type.equals("error") || !id.equals("r" + roomEchoes.incrementAndGet()))) {
+            flows.values()
+                    .iterator()
+                    .next()
+                    .problem("cb1 has got " + type + " " + id + " as its room message " + roomEchoes);
+        }
     }
 
     private void record(String receiver, Stanza stanza) {
@@ -266,12 +291,14 @@ final class ConnectorIT {
     private void awaitDelivered(String event, int more) {
         Map<MixedStanzaFlow, Long> counts =
                 flows.values().stream().collect(Collectors.toMap(flow -> flow, flow -> flow.sent() + more));
+        long echoes = roomMessages.get() + Math.min(more, 1);
         Await.untilTrue(
                 Await.TIMEOUT,
                 () -> "all stanzas arrive after: " + event + "\n" + flows.values() + logs(),
                 () -> !problems().isEmpty()
-                        || counts.entrySet().stream()
-                                .allMatch(each -> each.getKey().hasDelivered(each.getValue())));
+                        || (roomEchoes.get() >= echoes
+                                && counts.entrySet().stream()
+                                        .allMatch(each -> each.getKey().hasDelivered(each.getValue()))));
         assertTrue(problems().isEmpty(), () -> "after: " + event + ": " + problems() + logs());
     }
 

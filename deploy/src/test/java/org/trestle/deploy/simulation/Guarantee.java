@@ -25,7 +25,7 @@ import org.trestle.deploy.simulation.workload.Workload;
 /**
  * Checks a history with the rules of the fault tests, and with two more about errors. A violation is tolerated only if an
  * {@link Excuse} follows from where the copies of its own stanza were. The rules' own exemptions are ignored. A single fault
- * excuses nothing for a connector.
+ * excuses no loss, no duplicate and no change of order within a path for a connector.
  */
 final class Guarantee {
     private static final String LOSS = "NoLossRule";
@@ -134,12 +134,16 @@ final class Guarantee {
             case "NoDuplicatesRule" -> forDuplicate(stanza, involved.get(0), last);
             case "OrderingRule" -> concerned.size() == 2 ? forOrder(stanza, concerned.get(1), last) : null;
             case BOUNCE -> forBounce(stanza, last.argument(2));
-            case FALSE_REFUSAL -> forFalseRefusal(stanza, involved.get(0), last.argument(2));
+            case FALSE_REFUSAL -> forFalseRefusal(stanza, involved.get(0), last);
             case "ArchiveExactlyOnceRule" -> forArchive(concerned, finding.reason());
             default -> null;
         };
+        // The order between the two paths is a promise to the recipient. A failed commit cannot be repeated, because
+        // later messages may be in the log.
+        boolean isOfLog =
+                excuse == Excuse.ORDER_BETWEEN_PATHS || (excuse == Excuse.FAILED_COMMIT && stanza.isArchived());
         boolean concernsConnector =
-                stanza.sender.equals(Workload.CONNECTOR) || stanza.recipient.equals(Workload.CONNECTOR);
+                stanza.recipient.equals(Workload.CONNECTOR) || (stanza.sender.equals(Workload.CONNECTOR) && !isOfLog);
         return concernsConnector && !mayExcuseConnector(concerned) ? null : excuse;
     }
 
@@ -220,7 +224,8 @@ final class Guarantee {
         }
         // The new session has neither the acknowledgements nor the duplicate filter of the previous one.
         if ((!stanza.isArchived() || again.type() == EventType.GETS_LATE)
-                && incidents.logsInAfter(recipient, stanza.micros())
+                && (incidents.logsInAfter(recipient, stanza.micros())
+                        || incidents.logsInDuring(recipient, stanza.micros(), first, again))
                 && (isBetween(recipient, EventType.BINDS, first, again)
                         || first.type() == EventType.GETS_LATE
                         || hasCopyFailed
@@ -293,9 +298,13 @@ final class Guarantee {
                 Excuse.ENDED_SESSION_BOUNCE);
     }
 
-    private @Nullable Excuse forFalseRefusal(Stanza stanza, HistoryEvent arrival, String error) {
+    private @Nullable Excuse forFalseRefusal(Stanza stanza, HistoryEvent arrival, HistoryEvent refusal) {
+        String error = refusal.argument(2);
         if (error.contains(UNKNOWN_OUTCOME)) {
-            return when(forBounce(stanza, error) != null, Excuse.UNKNOWN_OUTCOME);
+            return when(
+                    forBounce(stanza, error) != null
+                            || incidents.logsInDuring(stanza.recipient, stanza.micros(), arrival, refusal),
+                    Excuse.UNKNOWN_OUTCOME);
         }
         if (hasOlderMembers) {
             return when(forBounce(stanza, error) != null, Excuse.OLDER_RELEASE);

@@ -115,6 +115,19 @@ final class Incidents {
         return loginsAfter(client, micros).findAny().isPresent();
     }
 
+    /**
+     * Returns whether the client logs in again between two arrivals or refusals of a stanza, or before the first.
+     *
+     * @param first the first of the two events; a login after the next recovery is unrelated to it
+     */
+    boolean logsInDuring(String client, long sentMicros, HistoryEvent first, HistoryEvent second) {
+        return all(client, EventType.BINDS)
+                .skip(1)
+                .anyMatch(login -> login.micros() > sentMicros
+                        && login.line() < second.line()
+                        && login.micros() < recoveryAfter(first.micros()));
+    }
+
     /** Returns whether the client logs in again during the same faults. A node may apply that login late. */
     boolean logsInAround(String client, long micros) {
         return logsInAfter(client, micros)

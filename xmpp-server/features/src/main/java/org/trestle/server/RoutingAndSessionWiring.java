@@ -30,6 +30,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.store.Store;
 import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.component.Components;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointContext;
@@ -143,6 +144,8 @@ final class RoutingAndSessionWiring {
     private final Sessions sessions;
     private final ComponentNames names;
     private final Components components;
+    private final ConnectorSessions connectors;
+    private final ListenerRegistration connectorEvents;
     private final StreamDrainer drainer;
     private final ComponentIqRequester requests;
     private final Supplier<List<String>> connected;
@@ -167,11 +170,13 @@ final class RoutingAndSessionWiring {
         unbinds = new PendingUnbinds(cluster::serving);
         names = new ComponentNames(dependencies.callBridges(), domains);
         connected = () -> names.connected(cluster.directory());
+        RouteHooks hooks = new RouteHooks();
+        LogDeliveryQueue fromLog = new LogDeliveryQueue(timers);
+        connectors = new ConnectorSessions(
+                directory, endpoints, fromLog, stanza -> hooks.applyFilters(stanza, null) == null);
+        connectorEvents = directory.listen(connectors);
         DeliveryServices delivery = new DeliveryServices(
-                new CommitBatcher(timers, cluster.tables()::batch),
-                new LogDeliveryQueue(timers),
-                replicas,
-                () -> federation);
+                new CommitBatcher(timers, cluster.tables()::batch), fromLog, replicas, connectors, () -> federation);
         FeatureServices services = new FeatureServices(
                 cluster,
                 dependencies.store(),
@@ -184,7 +189,7 @@ final class RoutingAndSessionWiring {
                 dependencies.services(),
                 timers,
                 dependencies.registry());
-        RouteHooks hooks = new RouteHooks();
+
         features = new FeatureDispatcher(
                 XmppFeatureCatalog.all(dependencies.capabilities()),
                 services,
@@ -267,6 +272,7 @@ final class RoutingAndSessionWiring {
                 unbinds,
                 context,
                 router.componentDelivery(),
+                connectors,
                 features.privileges()::connected);
         drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newHandover(loops), replicator);
         domains.onRemoved(this::onDomainRemoved);
@@ -373,6 +379,9 @@ final class RoutingAndSessionWiring {
             unbinds.tick();
             router.tick();
             guests.tick();
+            if (cluster.serving()) {
+                connectors.tick();
+            }
             tickTimer = timers.after(TICK, this::tick);
         }
     }
@@ -472,6 +481,7 @@ final class RoutingAndSessionWiring {
         failover.stopAcceptingSessions();
         sessions.close();
         components.close();
+        connectorEvents.close();
         StreamError error = StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, text);
         if (nodeStopping) {
             sessions.disconnectAll(error);

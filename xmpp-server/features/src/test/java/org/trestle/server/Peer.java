@@ -142,7 +142,7 @@ final class Peer extends PeerInbox {
         String digest = TestCluster.digest(streamId, secret);
         Connection stream = new Connection();
         return CompletableFuture.supplyAsync(
-                        () -> node.core.components().handshake(stream, jid.domain(), streamId, digest, false), loop)
+                        () -> node.core.components().handshake(stream, jid.domain(), streamId, digest, null), loop)
                 .thenCompose(stage -> stage)
                 .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }

@@ -102,8 +102,8 @@ public final class SimCluster implements RemoteServerDialer {
         return remote;
     }
 
-    /** Starts and joins the nodes, and creates the accounts and a call bridge. Advances the time until that is done. */
-    public void form(List<String> users, String bridge, String secret) {
+    /** Starts and joins the nodes, and creates the accounts and a component. Advances the time until that is done. */
+    public void form(List<String> users, String bridge, String secret, boolean isGateway) {
         SimNode first = nodes.get(0);
         first.start(ReplicatedLogFactory.Start.BOOTSTRAP);
         await("the first node starts", first::isReady);
@@ -117,7 +117,10 @@ public final class SimCluster implements RemoteServerDialer {
             List<CompletionStage<?>> changes = new ArrayList<>();
             changes.add(new ClusterKey(tables, new SecureRandom()).ensure());
             users.forEach(user -> changes.add(first.accounts().add(user + "@" + domain, "password", false)));
-            changes.add(first.callBridges().addSecret(bridge, Secret.of(secret)));
+            changes.add(
+                    isGateway
+                            ? first.callBridges().gateways().add(bridge, Secret.of(secret))
+                            : first.callBridges().addSecret(bridge, Secret.of(secret)));
             if (remote != this) {
                 FederationStore federation = new FederationStore(tables);
                 DomainRule.Route route = new DomainRule.Route(remote.domain, 5269, true);

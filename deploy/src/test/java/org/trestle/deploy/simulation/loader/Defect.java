@@ -46,6 +46,9 @@ public enum Defect {
     COMPONENT_NOT_AWAITED("NoBounceRule"),
     /** A connector passes on a stanza that it has already received over another connection. */
     NO_CONNECTOR_FILTER("NoDuplicatesRule: connector "),
+    /** A connector's next connection does not get the room stanzas that were lost with the previous one. */
+    ROOM_STANZAS_NOT_RESENT("RoomConsistencyRule: connector "),
+
     /** Presence and IQ results that were queued for a session's failover are dropped. */
     PRESENCE_AND_RESULTS_DROPPED("NoLossRule: unarchived-(presence|result)");
 

@@ -98,6 +98,7 @@ public final class Patches {
                     entry -> true,
                     null),
             defect(Defect.NO_CONNECTOR_FILTER, "ReceivedOriginSet", "add", origin -> true),
+            defect(Defect.ROOM_STANZAS_NOT_RESENT, "ConnectorSessions", "catchUp", NOTHING),
             defect(Defect.COMPONENT_NOT_AWAITED, "ComponentConnectionSelector", "expectReconnect", NOTHING),
             new Patch(
                     "FailoverBuffer",

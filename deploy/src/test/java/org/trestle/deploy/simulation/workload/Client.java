@@ -73,6 +73,7 @@ final class Client extends StreamPeer {
         return sessions == 1;
     }
 
+    @Override
     boolean isOccupant() {
         return room != null;
     }

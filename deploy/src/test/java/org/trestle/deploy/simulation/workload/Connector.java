@@ -42,6 +42,7 @@ final class Connector extends Peer implements ClientLink.LoginListener {
 
     private final Inbox inbox;
     private final boolean isComponent;
+    private final @Nullable String room;
     private final SimDialer dialer;
     private final FailoverLink.Environment environment;
     private final Tokenizer tokenizer = new Tokenizer(XmlLimits.AFTER_AUTHENTICATION);
@@ -49,8 +50,11 @@ final class Connector extends Peer implements ClientLink.LoginListener {
     private SimDialer.Socket sessionSocket;
     private String requestMicros = "";
 
-    Connector(World world, History history, SimCluster cluster, Inbox inbox, boolean isComponent) {
+    /** @param room the room that the bridge stays in, or null */
+    Connector(
+            World world, History history, SimCluster cluster, Inbox inbox, boolean isComponent, @Nullable String room) {
         super(world, history, cluster, Workload.CONNECTOR);
+        this.room = room;
         this.inbox = inbox;
         this.isComponent = isComponent;
         dialer = new SimDialer(world, cluster);
@@ -123,7 +127,19 @@ final class Connector extends Peer implements ClientLink.LoginListener {
     }
 
     @Override
+    boolean isOccupant() {
+        return room != null;
+    }
+
+    @Override
     public void connected() {
+        if (room != null && !online) {
+            history.record(name, node(), EventType.JOINS, Workload.ROOM);
+            send(
+                    "<presence from='" + address() + "' to='" + room + "/" + name
+                            + "'><x xmlns='http://jabber.org/protocol/muc'><history maxstanzas='0'/></x></presence>",
+                    null);
+        }
         online = true;
         sessionSocket = dialer.lastRead();
     }
@@ -165,7 +181,7 @@ final class Connector extends Peer implements ClientLink.LoginListener {
 
     @Override
     boolean isSettled() {
-        return online && link.backlogBytes() == 0;
+        return online && link.backlogBytes() == 0 && (room == null || statuses.containsKey(room + "/" + name));
     }
 
     @Override

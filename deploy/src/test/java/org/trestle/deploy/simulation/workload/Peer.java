@@ -34,6 +34,10 @@ abstract class Peer {
 
     abstract String address();
 
+    boolean isOccupant() {
+        return false;
+    }
+
     /** Returns the node with which the peer is communicating. */
     abstract SimNode node();
 

@@ -62,6 +62,10 @@ public final class Workload {
     private final List<Client> clients = new ArrayList<>();
     private final List<Peer> peers = new ArrayList<>();
     private final List<Consumer<Client>> kinds = new ArrayList<>();
+
+    /** Whether the component is a gateway, whose messages are archived unlike those of a call bridge. */
+    private final boolean isGateway;
+
     private Peer focus;
     private int bursts;
     private boolean sending;
@@ -80,7 +84,8 @@ public final class Workload {
         this.cluster = cluster;
         this.room = ROOM + "@conference." + cluster.domain();
         Inbox inbox = new Inbox(history);
-        cluster.form(List.of("alice", "bob", "carol", "dave", CONNECTOR), Component.NAME, Component.SECRET);
+        isGateway = bridge == Bridge.COMPONENT_WITH_CONNECTOR && world.chance(40);
+        cluster.form(List.of("alice", "bob", "carol", "dave", CONNECTOR), Component.NAME, Component.SECRET, isGateway);
         boolean hasRoom = world.chance(60);
         for (String name : List.of("alice", "bob", "carol")) {
             clients.add(new Client(world, history, cluster, name, hasRoom ? room : null, inbox, () -> resuming(name)));
@@ -89,14 +94,15 @@ public final class Workload {
             clients.add(new Client(world, history, cluster, FORGETFUL, null, inbox, () -> resuming(FORGETFUL)));
         }
         if (remote != null) {
-            remote.form(List.of(REMOTE_USER), Component.NAME, Component.SECRET);
+            remote.form(List.of(REMOTE_USER), Component.NAME, Component.SECRET, false);
             clients.add(new Client(world, history, remote, REMOTE_USER, null, inbox, () -> {}));
         }
         peers.addAll(clients);
         if (bridge == Bridge.PLAIN) {
             peers.add(new Component(world, history, cluster, inbox));
         } else if (bridge != Bridge.NONE) {
-            peers.add(new Connector(world, history, cluster, inbox, bridge == Bridge.COMPONENT_WITH_CONNECTOR));
+            boolean isComponent = bridge == Bridge.COMPONENT_WITH_CONNECTOR;
+            peers.add(new Connector(world, history, cluster, inbox, isComponent, isComponent && hasRoom ? room : null));
         }
         focus = peers.get(0);
         chooseKinds(hasRoom);
@@ -206,10 +212,10 @@ public final class Workload {
                 null);
     }
 
-    private void groupMessage(Client from) {
+    private void groupMessage(Peer from) {
         if (from.isOccupant()) {
             History.Sent sent = history.send(from.name, from.node(), ROOM, ARCHIVED);
-            from.send(message(room, "groupchat", sent, ">"), sent);
+            from.send(message(room, "groupchat", sent, " from='" + from.address() + "'>"), sent);
         }
     }
 
@@ -248,13 +254,22 @@ public final class Workload {
         if (from instanceof Client client) {
             world.any(kinds).accept(client);
         } else if (from.online) {
-            switch (world.random().nextInt(3)) {
+            switch (world.random().nextInt(from.isOccupant() ? 5 : 3)) {
+                case 3, 4 -> groupMessage(from);
                 case 0 -> request(from);
                 case 1 -> directedPresence(from);
                 default -> {
                     Peer to = recipient(from);
-                    History.Sent sent = history.send(from.name, from.node(), to.name, UNARCHIVED);
-                    from.send(message(to.address(), "chat", sent, " from='" + from.address() + "'>" + NO_STORE), sent);
+                    boolean isArchived = isGateway && world.chance(60);
+                    History.Sent sent =
+                            history.send(from.name, from.node(), to.name, isArchived ? ARCHIVED : UNARCHIVED);
+                    from.send(
+                            message(
+                                    to.address(),
+                                    "chat",
+                                    sent,
+                                    " from='" + from.address() + "'>" + (isArchived ? "" : NO_STORE)),
+                            sent);
                 }
             }
         }

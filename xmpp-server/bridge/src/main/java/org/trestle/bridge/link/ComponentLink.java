@@ -12,6 +12,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.budget.BoundedMap;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
@@ -46,6 +47,9 @@ public final class ComponentLink extends FailoverLink {
 
     /** The connections over which the unanswered requests of the nodes themselves have arrived, by ID. */
     private final Map<String, Connection> nodeRequests = BoundedMap.lru(MAX_NODE_REQUESTS);
+
+    /** The position of the last stanza that a node has derived from its log. */
+    private StanzaPosition position = StanzaPosition.START;
 
     private long requestedCount;
     private long nextReturnNanos;
@@ -212,8 +216,22 @@ public final class ComponentLink extends FailoverLink {
         return true;
     }
 
-    /** The origin that a node has announced for the stanza with this number on its connection. */
-    private record Origin(String stanzaNumber, String id) {}
+    /** Records the origin that a node has announced for a stanza, and returns whether the stanza is new. */
+    private boolean isNew(Origin origin) {
+        if (origin.id() != null) {
+            return origins.add(origin.id());
+        }
+        boolean isNew = origin.position().isAfter(position);
+        position = isNew ? origin.position() : position;
+        return isNew;
+    }
+
+    private String positionAttribute() {
+        return XmlWriter.attribute(ConnectorProtocol.POSITION_ATTRIBUTE, position.toString());
+    }
+
+    /** The origin of the stanza with this number on its connection. It has either an ID or a position. */
+    private record Origin(String stanzaNumber, @Nullable String id, StanzaPosition position) {}
 
     private final class Connection extends NodeConnection {
         private final StanzaReader reader = StanzaReader.ofComponent(null);
@@ -225,6 +243,7 @@ public final class ComponentLink extends FailoverLink {
         private boolean probed;
         private int received;
         private int reported;
+        private StanzaPosition reportedPosition = StanzaPosition.START;
 
         Connection(NodeAddress node) {
             super(node, environment.timers());
@@ -241,12 +260,19 @@ public final class ComponentLink extends FailoverLink {
             // The calls of the packaged bridge move elsewhere when it is lost, so the cluster must not wait for it.
             boolean isTransparent = environment.giveUpAfter() != null;
             write("<handshake " + ConnectorProtocol.HANDSHAKE_ATTRIBUTE + "='1'"
-                    + (isTransparent ? XmlWriter.attribute(ConnectorProtocol.TRANSPARENT_ATTRIBUTE, "1") : "") + ">"
+                    + (isTransparent
+                            ? XmlWriter.attribute(ConnectorProtocol.TRANSPARENT_ATTRIBUTE, "1")
+                                    + XmlWriter.attribute(ConnectorProtocol.LINK_ATTRIBUTE, uniqueName)
+                                    + positionAttribute()
+                            : "")
+                    + ">"
                     + ConnectorProtocol.handshake(String.valueOf(tag.attribute("id")), secret) + "</handshake>");
         }
 
         void keepAlive() {
-            if (acknowledges) {
+            if (acknowledges && !reportedPosition.equals(position)) {
+                report();
+            } else if (acknowledges) {
                 write(" ");
             } else if (this != sending() && isSilentFor(PROBE_AFTER)) {
                 // Any node answers this request, and it does not affect the link's sequence.
@@ -270,7 +296,10 @@ public final class ComponentLink extends FailoverLink {
                     onAuthenticated(this, tag.attribute("node"));
                 }
             } else if (tag.is("origin", ConnectorProtocol.NAMESPACE)) {
-                announced.add(new Origin(String.valueOf(tag.attribute("stanza")), String.valueOf(tag.attribute("id"))));
+                announced.add(new Origin(
+                        String.valueOf(tag.attribute("stanza")),
+                        tag.attribute("id"),
+                        StanzaPosition.parse(tag.attribute(ConnectorProtocol.POSITION_ATTRIBUTE))));
             } else {
                 onStanza(reader.read(child));
             }
@@ -290,7 +319,7 @@ public final class ComponentLink extends FailoverLink {
             Origin origin = announced.peek();
             boolean isNew = origin == null
                     || !origin.stanzaNumber().equals(Integer.toUnsignedString(received))
-                    || origins.add(announced.remove().id());
+                    || isNew(announced.remove());
             if (stanza != null && isNew && !handleAck(this, stanza)) {
                 if (stanza instanceof Iq iq && iq.isRequest() && server.equals(iq.from())) {
                     nodeRequests.put(iq.id(), this);
@@ -302,10 +331,16 @@ public final class ComponentLink extends FailoverLink {
         @Override
         void afterElements() {
             if (acknowledges && reported != received) {
-                reported = received;
-                write("<received xmlns='" + ConnectorProtocol.NAMESPACE + "' count='"
-                        + Integer.toUnsignedString(received) + "'/>");
+                report();
             }
+        }
+
+        private void report() {
+            String more = reportedPosition.equals(position) ? "" : positionAttribute();
+            reported = received;
+            reportedPosition = position;
+            write("<received xmlns='" + ConnectorProtocol.NAMESPACE + "' count='" + Integer.toUnsignedString(received)
+                    + "'" + more + "/>");
         }
 
         @Override

@@ -1,12 +1,14 @@
 package org.trestle.xmpp.archive;
 
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.endpoint.ForwardedSource;
@@ -18,7 +20,7 @@ import org.trestle.xmpp.endpoint.ForwardedSource;
  * node commits it concurrently.
  *
  * <p>A client's row is keyed by account, channel ({@link #ACCOUNTS} or {@link #ROOMS}) and session ID. The row for a
- * stream from another server is keyed by the stream alone.
+ * connector or a stream from another server is keyed by its sequence ID alone.
  */
 public final class ArchiveDeduplicationTable {
     public static final String TABLE = "archive-senders";
@@ -40,7 +42,12 @@ public final class ArchiveDeduplicationTable {
      * that cannot fail over and resend pass 0, which adds no condition.
      */
     public static void requireNew(Change.Builder change, Jid sender, String session, char channel, int number) {
-        requireNew(change, key(sender, session, channel), number);
+        requireNew(
+                change,
+                ConnectorSessions.isSession(session)
+                        ? STREAM_PREFIX + channel + session
+                        : key(sender, session, channel),
+                number);
     }
 
     private static String key(Jid sender, String session, char channel) {
@@ -49,11 +56,19 @@ public final class ArchiveDeduplicationTable {
 
     /** Returns whether this node has applied the commit of a session's message with this number, or of a later one. */
     public static boolean contains(Tables tables, Jid sender, String session, char channel, int number) {
-        Row row = tables.get(TABLE, key(sender, session, channel));
+        return covers(tables.get(TABLE, key(sender, session, channel)), number);
+    }
+
+    /** Like {@link #contains}, for the rows of {@link #requireNewOnStream}. */
+    public static boolean containsOnStream(Tables tables, String stream, int number) {
+        return covers(tables.get(TABLE, STREAM_PREFIX + stream), number);
+    }
+
+    private static boolean covers(@Nullable Row row, int number) {
         return row != null && ByteBuffer.wrap(row.value()).getInt() - number >= 0;
     }
 
-    /** Like {@link #requireNew}, for a message on a resumable stream from another server. */
+    /** Like {@link #requireNew}, for a message from a connector, or on a resumable stream from another server. */
     public static void requireNewOnStream(Change.Builder change, String stream, int number) {
         requireNew(change, STREAM_PREFIX + stream, number);
     }

@@ -1,15 +1,21 @@
 package org.trestle.xmpp.component;
 
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointStanzaSequencerAdapter;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -20,15 +26,17 @@ import org.trestle.xmpp.stream.StanzaWrittenListener;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
+import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /**
  * One connection of a component. Both the active connection and standby connections may send. Stanzas must be from the
  * component's own domain, and those without a {@code to} address are for the server.
  */
-final class ComponentConnection extends Endpoint implements StanzaWrittenListener {
+final class ComponentConnection extends Endpoint implements StanzaWrittenListener, ConnectorSessions.Connection {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
     private final String name;
+    private final String sessionId;
     private final DomainJid domain;
     private final DomainJid server;
     private final Components components;
@@ -37,13 +45,14 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     private final ComponentStanzaAckCounter sequence;
     private final SenderStanzaSequencer order =
             new SenderStanzaSequencer(context().router().paths(), loop(), SenderStanzaSequencer.Scope.RECIPIENT);
-    private final SenderStanzaSequencer.Sender inbound = new EndpointStanzaSequencerAdapter(
-            this, stanza -> context().router().routeReceived(stanza, this), this::pending);
+    private final SenderStanzaSequencer.Sender inbound =
+            new EndpointStanzaSequencerAdapter(this, this::dispatch, this::pending);
 
     /** Null unless the peer is a connector or the packaged bridge. */
     private final @Nullable ConnectorAcknowledgements connector;
 
     private int pings;
+    private boolean hasRequestedSequence;
 
     private boolean disconnected;
     private boolean finished;
@@ -53,7 +62,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     /**
      * @param name the name of the call bridge
      * @param server the local domain of which {@code domain} is a subdomain
-     * @param isConnector whether the peer acknowledges stanzas; otherwise the write to the socket counts as delivery
+     * @param handshake null unless the peer acknowledges stanzas; the write to the socket then counts as delivery
      */
     ComponentConnection(
             String id,
@@ -61,16 +70,19 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             DomainJid domain,
             DomainJid server,
             XmppStream stream,
-            boolean isConnector,
+            @Nullable ConnectorHandshake handshake,
             Components components) {
         super(id, Priority.RESERVED, stream, components.context());
         this.name = name;
+        this.sessionId = ConnectorSessions.sessionOf(domain.domain(), id);
         this.domain = domain;
         this.server = server;
         this.components = components;
         this.sequence = new ComponentStanzaAckCounter(this, context().replication());
-        this.connector = isConnector ? new ConnectorAcknowledgements(stream) : null;
-        if (!isConnector) {
+        this.connector = handshake == null
+                ? null
+                : new ConnectorAcknowledgements(stream, handshake.position(), ConnectorSessions.isSession(sessionId));
+        if (handshake == null) {
             stream.watch(this);
         }
     }
@@ -89,6 +101,38 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     @Override
     public boolean resendsUnacknowledged() {
         return connector != null;
+    }
+
+    /** The node cannot tell which of a connector's stanzas have been sent over another connection before. */
+    @Override
+    public boolean mayBeResending() {
+        return connector != null;
+    }
+
+    /** A connection that is not open acknowledges nothing more, so a connector continues on its other one. */
+    @Override
+    public boolean willResend() {
+        return connector != null && !isOpen() && !stream().endedByPeer();
+    }
+
+    @Override
+    public CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
+        if (willResend()) {
+            return CompletableFuture.failedFuture(
+                    new ClusterUnavailableException("the connection has closed; nothing was written"));
+        }
+        return tables.awaitOutcome(
+                connector == null ? tables.commit(change) : tables.commitInEpoch(components.node(), change));
+    }
+
+    @Override
+    public String sessionId() {
+        return sessionId;
+    }
+
+    @Override
+    public StanzaPosition reportedPosition() {
+        return connector == null ? StanzaPosition.START : connector.reportedPosition();
     }
 
     @Override
@@ -148,10 +192,20 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
                 && iq.isRequest()
                 && server.equals(iq.to())
                 && ComponentStanzaAckCounter.NAMESPACE.equals(iq.content().firstNamespace())) {
+            if (connector != null && !hasRequestedSequence) {
+                hasRequestedSequence = true;
+                order.continueFromOtherNode();
+            }
             sequence.handleRequest(iq);
         } else {
             sequence.next();
             order.receive(addressed, inbound);
+        }
+    }
+
+    private void dispatch(Stanza stanza) {
+        if (order.deferredPosition() == null || !willResend()) {
+            context().router().routeReceived(stanza, this);
         }
     }
 

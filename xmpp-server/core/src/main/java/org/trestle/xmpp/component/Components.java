@@ -16,7 +16,9 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.DomainJid;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -27,6 +29,7 @@ import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
 import org.trestle.xmpp.stream.component.ComponentStreamBackend;
+import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /**
  * Authenticates and registers the component connections of this node. A call bridge {@code cb1} connects as
@@ -45,6 +48,8 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private final PendingUnbinds unbinds;
     private final EndpointContext context;
     private final ComponentDelivery delivery;
+    private final ConnectorSessions connectors;
+    private final MissedStanzaCheck missedStanzas;
     private final Consumer<Endpoint> onConnected;
     private final ListenerRegistration directorySubscription;
     private final ListenerRegistration revocationSubscription;
@@ -59,7 +64,10 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             PendingUnbinds unbinds,
             EndpointContext context,
             ComponentDelivery delivery,
+            ConnectorSessions connectors,
             Consumer<Endpoint> onConnected) {
+        this.connectors = connectors;
+        this.missedStanzas = new MissedStanzaCheck(cluster, connectors, context.timers());
         this.onConnected = onConnected;
         this.cluster = cluster;
         this.names = names;
@@ -74,6 +82,10 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             }
         });
         this.revocationSubscription = names.callBridges().onRevoked(this::revoked);
+    }
+
+    NodeId node() {
+        return cluster.self();
     }
 
     ComponentDelivery delivery() {
@@ -101,7 +113,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
 
     @Override
     public CompletionStage<ComponentHandshakeResult> handshake(
-            XmppStream stream, String domain, String streamId, String digest, boolean connector) {
+            XmppStream stream, String domain, String streamId, String digest, @Nullable ConnectorHandshake connector) {
         if (!accepting()) {
             return refused(StreamError.Condition.SYSTEM_SHUTDOWN, "this node has no cluster; connect to another node");
         }
@@ -132,7 +144,19 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             reportRefusal(stream, domain, "too-many-connections", full);
             return refused(StreamError.Condition.RESOURCE_CONSTRAINT, full);
         }
-        return attach(stream, name, domain, connector);
+        String id = newConnectionId(stream, connector);
+        if (connector == null) {
+            return attach(stream, id, name, domain, null);
+        }
+        return missedStanzas
+                .lacksStanzas(ConnectorSessions.sessionOf(domain, id), connector.position())
+                .thenComposeAsync(
+                        lacks -> lacks
+                                ? refused(
+                                        StreamError.Condition.RESET,
+                                        "this node lacks room stanzas that the component has missed; connect to another node")
+                                : attach(stream, id, name, domain, connector),
+                        stream.loop());
     }
 
     private void reportRefusal(XmppStream stream, String domain, String cause, String explanation) {
@@ -145,12 +169,18 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                 new ComponentHandshakeResult.Refused(new StreamError(condition, text, null)));
     }
 
-    private CompletionStage<ComponentHandshakeResult> attach(
-            XmppStream stream, String name, String domain, boolean connector) {
+    private String newConnectionId(XmppStream stream, @Nullable ConnectorHandshake connector) {
         byte[] bytes = new byte[8];
         random.nextBytes(bytes);
-        String id = cluster.self() + "." + HexFormat.of().formatHex(bytes)
-                + (stream.isFromConnector() ? Endpoint.CONNECTOR_ID_SUFFIX : "");
+        // A member of an earlier release would remove the occupants of a link's session from their rooms.
+        String link =
+                connector != null && cluster.level() >= Cluster.LEVEL_CONNECTORS_AND_GRANTS ? connector.link() : "";
+        return cluster.self() + "." + HexFormat.of().formatHex(bytes)
+                + (stream.isFromConnector() ? ConnectorSessions.connectionIdSuffix(link) : "");
+    }
+
+    private CompletionStage<ComponentHandshakeResult> attach(
+            XmppStream stream, String id, String name, String domain, @Nullable ConnectorHandshake connector) {
         DomainJid server = DomainJid.of(domain.substring(name.length() + 1));
         ComponentConnection connection =
                 new ComponentConnection(id, name, DomainJid.of(domain), server, stream, connector, this);
@@ -181,6 +211,9 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
 
     /** Unregisters a closed connection. Called once per connection, on its event loop. */
     void removeClosed(ComponentConnection connection) {
+        if (connection.stream().endedByPeer()) {
+            connectors.endedByPeer(connection);
+        }
         endpoints.remove(connection);
         count.decrementAndGet();
         LOG.info(

@@ -4,8 +4,10 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.XmlWriter;
+import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.stream.XmppStream;
 
@@ -26,10 +28,20 @@ final class ConnectorAcknowledgements {
     /** The announcements for the stanzas that the stream queues until the handshake is answered; null afterwards. */
     private @Nullable StringBuilder early = new StringBuilder();
 
+    private final boolean announcesPositions;
     private int stanzas;
+    private volatile StanzaPosition reportedPosition;
 
-    ConnectorAcknowledgements(XmppStream stream) {
+    /** @param announcesPositions whether the connection belongs to one of the {@code ConnectorSessions} */
+    ConnectorAcknowledgements(XmppStream stream, StanzaPosition reportedPosition, boolean announcesPositions) {
         this.stream = stream;
+        this.reportedPosition = reportedPosition;
+        this.announcesPositions = announcesPositions;
+    }
+
+    /** Thread-safe. */
+    StanzaPosition reportedPosition() {
+        return reportedPosition;
     }
 
     boolean isHandshakeAnswered() {
@@ -47,11 +59,19 @@ final class ConnectorAcknowledgements {
     /** Must be called before each stanza is written to the stream. */
     void announce(StanzaOrigin origin) {
         stanzas++;
-        if (origin.sequenceNumber() == 0) {
+        LogPosition position = origin.logPosition();
+        String identity;
+        if (origin.sequenceNumber() != 0) {
+            identity = XmlWriter.attribute("id", origin.sequenceId() + '/' + origin.sequenceNumber());
+        } else if (announcesPositions && position.index() != 0) {
+            identity = XmlWriter.attribute(
+                    ConnectorProtocol.POSITION_ATTRIBUTE,
+                    new StanzaPosition(position.index(), position.indexInEntry()).toString());
+        } else {
             return;
         }
         String xml = "<origin xmlns='" + ConnectorProtocol.NAMESPACE + "' stanza='" + Integer.toUnsignedString(stanzas)
-                + "'" + XmlWriter.attribute("id", origin.sequenceId() + '/' + origin.sequenceNumber()) + "/>";
+                + "'" + identity + "/>";
         if (early == null) {
             stream.sendXml(xml);
         } else {
@@ -65,6 +85,10 @@ final class ConnectorAcknowledgements {
         String text = element.is("received", ConnectorProtocol.NAMESPACE) ? element.attribute("count") : null;
         if (text == null || !text.matches("[0-9]{1,10}")) {
             return null;
+        }
+        String position = element.attribute(ConnectorProtocol.POSITION_ATTRIBUTE);
+        if (position != null) {
+            reportedPosition = StanzaPosition.parse(position);
         }
         int count = (int) Long.parseLong(text);
         return count - stanzas <= 0 ? count : null;

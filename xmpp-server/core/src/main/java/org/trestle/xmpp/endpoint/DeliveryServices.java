@@ -16,6 +16,7 @@ public record DeliveryServices(
         CommitBatcher commits,
         LogDeliveryQueue fromLog,
         SessionReplicas replicas,
+        ConnectorSessions connectors,
         Supplier<FederationGateway> federation) {
     /** Returns the gateway through which stanzas reach other XMPP servers. */
     public FederationGateway remoteDomains() {
@@ -27,9 +28,13 @@ public record DeliveryServices(
      * called on the thread that applies the log.
      */
     public void deliverFromLog(Endpoint recipient, Runnable delivery) {
+        deliverFromLog(fromLog, recipient, delivery);
+    }
+
+    static void deliverFromLog(LogDeliveryQueue queue, Endpoint recipient, Runnable delivery) {
         RecipientDeliverySequencer order = recipient.congestion().queued();
         order.logQueued();
-        fromLog.now(recipient.loop(), () -> {
+        queue.now(recipient.loop(), () -> {
             try {
                 delivery.run();
             } finally {

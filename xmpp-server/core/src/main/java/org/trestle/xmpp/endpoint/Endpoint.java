@@ -63,9 +63,6 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
      */
     public static final String COMPONENT_AUDIENCE = "@";
 
-    /** Ends the ID of a component's connection from a connector, so that every node can tell it from the directory. */
-    public static final String CONNECTOR_ID_SUFFIX = ".c";
-
     /** The slowest rate at which a peer may read the output that precedes a request which it must answer. */
     private static final long MIN_READ_BYTES_PER_SECOND = 4 * 1024;
 
@@ -109,6 +106,14 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     /** Returns the ID of the session or connection in the directory, which is unique in the cluster. */
     @Override
     public final String id() {
+        return id;
+    }
+
+    /**
+     * Returns the ID under which this endpoint occupies rooms. It differs from {@link #id} only for a connector, whose
+     * {@linkplain ConnectorSessions session} outlasts its connections.
+     */
+    public String sessionId() {
         return id;
     }
 

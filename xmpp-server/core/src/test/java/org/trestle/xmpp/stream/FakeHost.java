@@ -24,6 +24,7 @@ import org.trestle.xmpp.stream.c2s.ResumeResult;
 import org.trestle.xmpp.stream.c2s.UnboundLogin;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
 import org.trestle.xmpp.stream.component.ComponentStreamBackend;
+import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /** Serves example.com, and echoes each stanza to its sender, stamped with the sender's JID. */
 public final class FakeHost implements ClientStreamBackend, ComponentStreamBackend {
@@ -162,7 +163,7 @@ public final class FakeHost implements ClientStreamBackend, ComponentStreamBacke
 
     @Override
     public CompletionStage<ComponentHandshakeResult> handshake(
-            XmppStream stream, String domain, String streamId, String digest, boolean connector) {
+            XmppStream stream, String domain, String streamId, String digest, ConnectorHandshake connector) {
         this.stream = stream;
         ComponentHandshakeResult verdict = digest.equals("right")
                 ? new ComponentHandshakeResult.Accepted(new Echo(stream, Jid.of(domain)))

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.BackgroundTaskHealth;
-import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
@@ -89,6 +88,10 @@ final class AccountArchiveStore implements AutoCloseable {
             @Nullable BareJid recipient,
             @Nullable ForwardedSource forwarded,
             Consumer<Throwable> onFailure) {
+        if (forwarded == null && isKnownDuplicate(sender)) {
+            // If the commit of this copy failed, the sender would be told that the message has had no effect.
+            return CompletableFuture.completedFuture(null);
+        }
         Change.Builder change = Change.of();
         boolean fromClient = sender instanceof ClientSession && forwarded == null;
         String recipientId = recipient == null || fromClient ? null : idOfCopy(message);
@@ -128,7 +131,7 @@ final class AccountArchiveStore implements AutoCloseable {
                     session.id(),
                     ArchiveDeduplicationTable.ACCOUNTS,
                     session.sequenceNumber());
-        } else if (sender.priority() == Priority.ANONYMOUS && sender.isResumable()) {
+        } else if (sender.resendsUnacknowledged()) {
             ArchiveDeduplicationTable.requireNewOnStream(change, sender.sequenceId(), sender.sequenceNumber());
         }
         Change built = change.build();
@@ -154,6 +157,18 @@ final class AccountArchiveStore implements AutoCloseable {
                     onFailure.accept(failure);
                     return null;
                 });
+    }
+
+    /** Returns whether the message being handled is resent, and this node has applied the commit of its first copy. */
+    private boolean isKnownDuplicate(Endpoint sender) {
+        int number = sender.sequenceNumber();
+        if (number == 0) {
+            return false;
+        }
+        return sender instanceof ClientSession session
+                ? session.management().inbound().hasRecentlyMigrated() && hasArchived(sender, number)
+                : sender.mayBeResending()
+                        && ArchiveDeduplicationTable.containsOnStream(tables, sender.sequenceId(), number);
     }
 
     private boolean hasArchived(Endpoint sender, int number) {

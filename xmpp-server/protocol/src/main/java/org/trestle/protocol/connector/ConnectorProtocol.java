@@ -18,6 +18,15 @@ public final class ConnectorProtocol {
     /** The attribute of a component's handshake which says that the component will not learn of a lost connection. */
     public static final String TRANSPARENT_ATTRIBUTE = "transparent";
 
+    /** The attribute of a transparent handshake that has the same value on all connections which serve one local stream. */
+    public static final String LINK_ATTRIBUTE = "link";
+
+    /**
+     * The attribute with the position of a stanza that the nodes derive from their log. In {@code <origin/>} it
+     * identifies that stanza. In a handshake and in {@code <received/>}, it names the last one that the connector has.
+     */
+    public static final String POSITION_ATTRIBUTE = "position";
+
     /** The attribute of {@code <enable/>} and {@code <resume/>} (XEP-0198) that requests heartbeats. */
     public static final String HEARTBEAT_ATTRIBUTE = "heartbeat";
 

@@ -6,7 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
-import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
 
 /**
  * The components whose connectors have lost all connections through a fault of the cluster, and are expected back. Such a
@@ -20,18 +20,14 @@ final class AwaitedConnectors {
     /** For this many more seconds of service, a closed connection is attributed to the last loss of the quorum. */
     private final AtomicInteger recoverySeconds = new AtomicInteger();
 
-    static boolean isConnector(ComponentConnectionEntry connection) {
-        return connection.connection().endsWith(Endpoint.CONNECTOR_ID_SUFFIX);
-    }
-
     void onQuorumLost() {
         recoverySeconds.set(TIMEOUT_SECONDS);
     }
 
     /** Handles the end of a component's last connection, and returns whether the component is awaited. */
     boolean await(ComponentConnectionEntry last, ClusterSessionDirectory.Cause cause) {
-        boolean isExpected =
-                isConnector(last) && (cause == ClusterSessionDirectory.Cause.NODE_LOST || recoverySeconds.get() > 0);
+        boolean isExpected = ConnectorSessions.isConnector(last)
+                && (cause == ClusterSessionDirectory.Cause.NODE_LOST || recoverySeconds.get() > 0);
         if (isExpected) {
             secondsLeft.put(last.domain(), TIMEOUT_SECONDS);
         }

@@ -21,6 +21,7 @@ import org.trestle.cluster.budget.ResourceBudget;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -330,7 +331,7 @@ public final class PresenceTracker implements ClusterSessionDirectory.Listener {
      */
     @Override
     public void attached(ComponentConnectionEntry attachment) {
-        if (awaited.remove(attachment.domain()) && !AwaitedConnectors.isConnector(attachment)) {
+        if (awaited.remove(attachment.domain()) && !ConnectorSessions.isConnector(attachment)) {
             onComponentEnded(attachment.domain());
         }
         String audience = audience(attachment.domain());

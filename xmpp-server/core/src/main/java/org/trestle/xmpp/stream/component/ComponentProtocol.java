@@ -84,13 +84,13 @@ final class ComponentProtocol implements StreamProtocolHandler {
                 return;
             }
             String digest = handshake.text().trim();
-            boolean connector = "1".equals(handshake.attribute(ConnectorProtocol.HANDSHAKE_ATTRIBUTE));
+            ConnectorHandshake connector = ConnectorHandshake.read(handshake);
             if ("1".equals(handshake.attribute(ConnectorProtocol.TRANSPARENT_ATTRIBUTE))) {
                 stream.markAsConnector();
             }
             stream.await(
                     host.handshake(stream, domain(), stream.id(), digest, connector),
-                    (verdict, failure) -> handshakeDone(verdict, connector));
+                    (verdict, failure) -> handshakeDone(verdict, connector != null));
         } else {
             stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "send the handshake first"));
         }

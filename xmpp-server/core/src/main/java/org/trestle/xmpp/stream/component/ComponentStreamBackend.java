@@ -1,6 +1,7 @@
 package org.trestle.xmpp.stream.component;
 
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.XmppStream;
 
@@ -21,9 +22,9 @@ public interface ComponentStreamBackend {
      * @param domain the canonical domain that the component wants to serve
      * @param streamId the ID in the server's stream header
      * @param digest the component's value, which should be the hexadecimal SHA-1 of the stream ID and the secret
-     * @param connector whether the peer has asked for the acknowledgements of {@code ConnectorProtocol}
+     * @param connector null unless the peer has asked for the acknowledgements of {@code ConnectorProtocol}
      * @return a stage that completes on any thread; a failure is answered with {@code internal-server-error}
      */
     CompletionStage<ComponentHandshakeResult> handshake(
-            XmppStream stream, String domain, String streamId, String digest, boolean connector);
+            XmppStream stream, String domain, String streamId, String digest, @Nullable ConnectorHandshake connector);
 }

@@ -221,7 +221,7 @@ public final class RoomCommitter {
             throws RoomException {
         try {
             Change change = decision.decide();
-            return change == null ? null : writer.admit(change, sender.priority(), sender.id(), submit);
+            return change == null ? null : writer.admit(change, sender.priority(), sender.sessionId(), submit);
         } catch (IllegalArgumentException | UncheckedIOException tooLong) {
             throw tooLong();
         }

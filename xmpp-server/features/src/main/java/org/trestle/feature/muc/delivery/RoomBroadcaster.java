@@ -37,6 +37,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -57,13 +58,13 @@ public final class RoomBroadcaster {
 
     private final RoomStore store;
     private final RoomHistory history;
-    private final Endpoints endpoints;
+
     private final RoomDelivery delivery;
 
     public RoomBroadcaster(RoomStore store, Endpoints endpoints, RouteHooks hooks, DeliveryServices services) {
         this.store = store;
         this.history = new RoomHistory(store);
-        this.endpoints = endpoints;
+
         this.delivery = new RoomDelivery(endpoints, hooks, services);
     }
 
@@ -106,6 +107,10 @@ public final class RoomBroadcaster {
     // The following methods handle message events.
 
     private void groupMessage(LiveRoom live, GroupMessage groupMessage, Row row, int number, String archiveId) {
+        if (ConnectorSessions.isSession(groupMessage.session()) && live.occupantOf(groupMessage.session()) != null) {
+            live.sessionMoved(
+                    groupMessage.session()); // A connector changes its sending connection without a log entry.
+        }
         if (!live.recordMessage(groupMessage, number)) {
             store.rejectedMessages().hide(row);
             store.archive().remove(live, archiveId);
@@ -129,7 +134,7 @@ public final class RoomBroadcaster {
         if (occupant != null
                 && room != null
                 && room.config().persistent()
-                && endpoints.get(occupant.session()) != null) {
+                && delivery.endpointOf(occupant.session()) != null) {
             store.listeners(each -> each.onMessage(live.address(), occupant, groupMessage.content()));
         }
         RoomRules rules = store.rules(live);
@@ -154,7 +159,7 @@ public final class RoomBroadcaster {
 
     /** Bounces a message whose sender left the room or lost voice before the message was committed. */
     private void bounce(LiveRoom live, GroupMessage groupMessage) {
-        Endpoint sender = endpoints.get(groupMessage.session());
+        Endpoint sender = delivery.endpointOf(groupMessage.session());
         Stanza error = StanzaError.of(
                         Condition.NOT_ACCEPTABLE,
                         "the message was not delivered because you had left the room or lost voice")
@@ -226,7 +231,8 @@ public final class RoomBroadcaster {
             delivery.author(occupant);
             delivery.all(live, to -> to.nick().equals(occupant.nick()) ? null : presenceFactory.to(to), when);
         }
-        store.listeners(each -> each.onJoined(live.address(), occupant, endpoints.get(occupant.session()) != null));
+        store.listeners(
+                each -> each.onJoined(live.address(), occupant, delivery.endpointOf(occupant.session()) != null));
     }
 
     private void changed(LiveRoom live, PresenceChanged changed, RoomEventSourceStanza origin) {
@@ -246,7 +252,7 @@ public final class RoomBroadcaster {
                             ? origin.reflected(presenceFactory.to(to), to)
                             : null,
                     Urgency.WITH_ENTRY);
-            boolean isLocal = endpoints.get(occupant.session()) != null;
+            boolean isLocal = delivery.endpointOf(occupant.session()) != null;
             store.listeners(each -> each.onPresenceChanged(live.address(), occupant, isLocal));
         }
     }
@@ -384,11 +390,14 @@ public final class RoomBroadcaster {
         if (left.codes().contains(307) && !left.reason().actor().isEmpty()) {
             String by = left.reason().actor();
             store.listeners(each -> each.onKicked(
-                    live.address(), left.who(), by, endpoints.get(left.who().session()) != null));
+                    live.address(),
+                    left.who(),
+                    by,
+                    delivery.endpointOf(left.who().session()) != null));
         }
         if (leaves) {
             store.listeners(each -> each.onLeft(
-                    live.address(), left.who(), endpoints.get(left.who().session()) != null));
+                    live.address(), left.who(), delivery.endpointOf(left.who().session()) != null));
         }
     }
 

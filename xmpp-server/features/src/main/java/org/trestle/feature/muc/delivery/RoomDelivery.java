@@ -13,6 +13,7 @@ import org.trestle.feature.muc.model.Occupant;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -201,6 +202,14 @@ final class RoomDelivery {
         return found;
     }
 
+    /** Returns the endpoint through which this node serves a session, or null if another node does. */
+    @Nullable
+    Endpoint endpointOf(String session) {
+        return ConnectorSessions.isSession(session)
+                ? delivery.connectors().newestHere(session)
+                : endpoints.get(session);
+    }
+
     /** Returns whether any occupant of the room {@linkplain #isServedHere is served here}. */
     boolean hasAudience(LiveRoom live) {
         Audience audience = audience(live.occupants());
@@ -214,11 +223,12 @@ final class RoomDelivery {
 
     /**
      * Returns whether this node must keep a backup copy of the occupant's stanzas. This is true if it holds a replica
-     * of the occupant's session. It is also true for every user of another server, because any node may take over the
-     * server-to-server connection.
+     * of the occupant's session. It is also true for every user of another server and every connector, because any node
+     * may take over their connections.
      */
     private boolean isReplicatedHere(Occupant occupant) {
         return FederationGateway.isRemoteSession(occupant.session())
+                || ConnectorSessions.isSession(occupant.session())
                 || delivery.replicas().hasReplica(occupant.session());
     }
 
@@ -264,6 +274,8 @@ final class RoomDelivery {
     private void addToReplica(Occupant occupant, @Nullable Stanza stanza, int from) {
         if (stanza != null && FederationGateway.isRemoteSession(occupant.session())) {
             delivery.remoteDomains().sendFromLog(stanza, entry);
+        } else if (stanza != null && ConnectorSessions.isSession(occupant.session())) {
+            delivery.connectors().sendFromLog(occupant.session(), stanza, entry, author);
         } else if (stanza != null && hooks.applyFilters(stanza, null) == null) {
             delivery.replicas().appendFromLog(occupant.session(), stanza, entry, from, true);
         }

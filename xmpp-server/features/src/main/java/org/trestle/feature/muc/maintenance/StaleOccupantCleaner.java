@@ -26,6 +26,7 @@ import org.trestle.feature.muc.store.RoomStore;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.FederationGateway;
@@ -112,9 +113,11 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
             }
         });
         ListenerRegistration closures = new OpenedAddressStore(cluster.tables()).onClosed(this::scanSoon);
+        ListenerRegistration ofConnectors = delivery.connectors().onEnded(session -> ended(session, cluster.self()));
         scanSoon();
         scheduleScan();
         return () -> {
+            ofConnectors.close();
             stopped = true;
             ofRooms.close();
             closures.close();
@@ -259,8 +262,10 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
         }
         int removals = 0;
         for (LiveRoom live : store.all()) {
-            live.retainExpelled(session ->
-                    endpoints.get(session) != null || delivery.replicas().hasReplica(session));
+            live.retainExpelled(session -> endpoints.get(session) != null
+                    || delivery.replicas().hasReplica(session)
+                    || (ConnectorSessions.isSession(session)
+                            && delivery.connectors().isAlive(session)));
             removeUnadmitted(live);
             for (Occupant each : live.occupants()) {
                 if (!isConnected(live, each)) {
@@ -290,6 +295,9 @@ public final class StaleOccupantCleaner implements ClusterSessionDirectory.Liste
         Jid jid = occupant.jid();
         if (FederationGateway.isRemoteSession(occupant.session())) {
             return delivery.remoteDomains().checkReachable(live.address().domain(), jid.domain());
+        }
+        if (ConnectorSessions.isSession(occupant.session())) {
+            return delivery.connectors().isAlive(occupant.session());
         }
         if (jid instanceof FullJid full) {
             Binding binding = cluster.directory().binding(full.bareJid().toString(), full.resource());

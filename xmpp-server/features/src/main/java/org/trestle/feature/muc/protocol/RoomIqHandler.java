@@ -93,7 +93,7 @@ final class RoomIqHandler {
         boolean get = iq.type() == Iq.Type.GET;
         if (get && request.is("query", RoomDiscovery.INFO)) {
             RoomException.when(
-                    store.rules(live).areMeetings() && live.occupantOf(sender.id()) == null,
+                    store.rules(live).areMeetings() && live.occupantOf(sender.sessionId()) == null,
                     Condition.FORBIDDEN,
                     "only occupants may query this room");
             String node = request.attribute("node");
@@ -104,12 +104,12 @@ final class RoomIqHandler {
                             ? RoomDiscovery.room(live, store.rules(live), extensions)
                             : RoomDiscovery.node(node, names.of(live.address(), requester)));
         } else if (get && request.is("query", RoomDiscovery.ITEMS)) {
-            reply(iq, sender, RoomDiscovery.occupants(live, store.rules(live), sender.id()));
+            reply(iq, sender, RoomDiscovery.occupants(live, store.rules(live), sender.sessionId()));
         } else if (get && request.is("ping", PING)) {
             RoomPresenceHandler.room(live);
             reply(iq, sender);
         } else if (get && request.is("query", MucElements.ADMIN)) {
-            reply(iq, sender, adminHandler.list(live, request, requester, sender.id()));
+            reply(iq, sender, adminHandler.list(live, request, requester, sender.sessionId()));
         } else if (get && request.is("query", MucElements.OWNER)) {
             reply(iq, sender, owner.form(live, requester));
         } else if (get && request.is("query", RoomRegistrationHandler.NAMESPACE)) {
@@ -125,7 +125,8 @@ final class RoomIqHandler {
                     iq,
                     sender,
                     live,
-                    outgoing -> adminHandler.set(store.at(live.address()), request, requester, sender.id(), outgoing));
+                    outgoing -> adminHandler.set(
+                            store.at(live.address()), request, requester, sender.sessionId(), outgoing));
         } else if (request.is("query", MucElements.OWNER)) {
             change(iq, sender, live, outgoing -> owner.set(store.at(live.address()), request, requester, outgoing));
         } else {
@@ -173,7 +174,7 @@ final class RoomIqHandler {
     /** Forwards an IQ request or reply between two occupants. */
     private void forward(Iq iq, FullJid to, Endpoint sender) throws RoomException {
         LiveRoom live = store.at(to.bareJid());
-        Occupant own = live.occupantOf(sender.id());
+        Occupant own = live.occupantOf(sender.sessionId());
         boolean isDisco = iq.content().hasChild("query", RoomDiscovery.INFO)
                 || iq.content().hasChild("query", RoomDiscovery.ITEMS);
         RoomException.when(own == null && isDisco, Condition.BAD_REQUEST, "only occupants may query other occupants");

@@ -90,7 +90,7 @@ final class RoomMessageHandler {
      * Handles a groupchat message.
      *
      * @param number its sequence number in the sender's session
-     * @param resumable whether the sender is a client that may send the message again after a failover
+     * @param resumable whether the sender may send the message again after a failover
      */
     Change groupchat(
             LiveRoom live,
@@ -176,7 +176,7 @@ final class RoomMessageHandler {
                 Condition.BAD_REQUEST,
                 "a private message must not have the type groupchat");
         Room room = RoomPresenceHandler.room(live);
-        Occupant sender = sender(live, from.id());
+        Occupant sender = sender(live, from.sessionId());
         RoomException.when(
                 !room.privacy().allowsPrivateMessages(sender.role()),
                 Condition.FORBIDDEN,

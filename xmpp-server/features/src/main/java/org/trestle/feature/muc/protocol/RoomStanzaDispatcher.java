@@ -38,6 +38,7 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.archive.ArchiveRequest;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -236,28 +237,39 @@ public final class RoomStanzaDispatcher {
      * updates, which lack the MUC element of a join request (XEP-0045 7.2.1).
      */
     private boolean missedRemoval(Presence presence, FullJid as, Endpoint sender) {
-        return store.at(as.bareJid()).hasExpelled(sender.id()) && presence.child("x", MucElements.NAMESPACE) == null;
+        return store.at(as.bareJid()).hasExpelled(sender.sessionId())
+                && presence.child("x", MucElements.NAMESPACE) == null;
     }
 
     private void available(Presence presence, FullJid as, Endpoint sender) {
         LiveRoom live = store.at(as.bareJid());
-        boolean isUpdate = live.occupantOf(sender.id()) != null || presence.child("x", MucElements.NAMESPACE) == null;
+        boolean isUpdate =
+                live.occupantOf(sender.sessionId()) != null || presence.child("x", MucElements.NAMESPACE) == null;
         int number = presenceNumber(sender);
         RoomCommitter.Decision decision = () -> isResentPresence(as.bareJid(), sender, number)
                         || isStale(store.at(as.bareJid()), presence, sender, isUpdate)
                 ? null
                 : presenceHandler.available(
-                        store.at(as.bareJid()), presence, sender.id(), number, as.resource(), now());
-        if (live.occupantOf(sender.id()) == null || presence.child("x", MucElements.NAMESPACE) != null) {
+                        store.at(as.bareJid()), presence, sender.sessionId(), number, as.resource(), now());
+        if (live.occupantOf(sender.sessionId()) == null || presence.child("x", MucElements.NAMESPACE) != null) {
             committer.join(presence, sender, as.bareJid(), joins, decision);
         } else {
             committer.change(presence, sender, decision, () -> {});
         }
     }
 
-    /** Returns the sequence number of the presence being routed, or 0 if its sender is no client that can resend it. */
+    /** Returns the sequence number of the presence being routed, or 0 if its sender cannot resend it. */
     private static int presenceNumber(Endpoint sender) {
-        return sender instanceof ClientSession && sender.isResumable() ? sender.sequenceNumber() : 0;
+        return keepsNumbers(sender) ? sender.sequenceNumber() : 0;
+    }
+
+    /** Returns whether the sender may resend its stanzas with the same session and sequence numbers. */
+    private static boolean keepsNumbers(Endpoint sender) {
+        return (sender instanceof ClientSession && sender.isResumable()) || isConnector(sender);
+    }
+
+    private static boolean isConnector(Endpoint sender) {
+        return ConnectorSessions.isSession(sender.sessionId());
     }
 
     private static boolean hasRecentlyMigrated(Endpoint sender) {
@@ -267,9 +279,9 @@ public final class RoomStanzaDispatcher {
 
     /** Returns whether the sender's previous node has already committed the presence with this sequence number. */
     private boolean isResentPresence(BareJid room, Endpoint sender, int number) {
-        return hasRecentlyMigrated(sender)
-                && (store.at(room).isPresenceCommitted(sender.id(), number)
-                        || store.departures().covers(sender.id(), room, number));
+        return (hasRecentlyMigrated(sender) || isConnector(sender))
+                && (store.at(room).isPresenceCommitted(sender.sessionId(), number)
+                        || store.departures().covers(sender.sessionId(), room, number));
     }
 
     /**
@@ -278,7 +290,7 @@ public final class RoomStanzaDispatcher {
      */
     private static boolean isStale(LiveRoom live, Presence presence, Endpoint sender, boolean isUpdate) {
         return sender.isClosed()
-                && live.occupantOf(sender.id()) == null
+                && live.occupantOf(sender.sessionId()) == null
                 && (isUpdate
                         || live.occupants().stream().anyMatch(each -> each.jid().equals(presence.from())));
     }
@@ -286,13 +298,13 @@ public final class RoomStanzaDispatcher {
     private void leave(Stanza stanza, Jid to, Endpoint sender, byte[] content, List<Integer> codes) {
         if (to.bare() instanceof BareJid room) {
             int number = presenceNumber(sender);
-            RoomEventSourceStanza origin = RoomEventSourceStanza.of(stanza, sender.id(), number);
+            RoomEventSourceStanza origin = RoomEventSourceStanza.of(stanza, sender.sessionId(), number);
             committer.change(
                     stanza,
                     sender,
                     () -> isResentPresence(room, sender, number)
                             ? null
-                            : presenceHandler.leave(store.at(room), sender.id(), content, codes, origin),
+                            : presenceHandler.leave(store.at(room), sender.sessionId(), content, codes, origin),
                     () -> {});
         }
     }
@@ -306,7 +318,7 @@ public final class RoomStanzaDispatcher {
             committer.change(
                     message,
                     sender,
-                    () -> meetingChat.moderate(store.at(meeting), message, sender.id(), now()),
+                    () -> meetingChat.moderate(store.at(meeting), message, sender.sessionId(), now()),
                     () -> {});
             return;
         }
@@ -339,7 +351,7 @@ public final class RoomStanzaDispatcher {
         int number = sender.sequenceNumber();
         UUID id = number == 0
                 ? UUID.randomUUID()
-                : UUID.nameUUIDFromBytes((sender.id() + ' ' + number).getBytes(StandardCharsets.UTF_8));
+                : UUID.nameUUIDFromBytes((sender.sessionId() + ' ' + number).getBytes(StandardCharsets.UTF_8));
         return new Message(
                 message.type(), message.to(), message.from(), id.toString(), message.lang(), message.content());
     }
@@ -389,20 +401,14 @@ public final class RoomStanzaDispatcher {
         }
         RoomCommitter.Decision decision = () -> {
             LiveRoom live = store.at(room);
-            Occupant occupant = live.occupantOf(sender.id());
+            Occupant occupant = live.occupantOf(sender.sessionId());
             Message whole = occupant == null ? message : store.rules(live).message(occupant, message);
             return mayBeDuplicate
-                            && (live.isCommitted(sender.id(), whole, number)
-                                    || store.departures().covers(sender.id(), room, number))
+                            && (live.isCommitted(sender.sessionId(), whole, number)
+                                    || store.departures().covers(sender.sessionId(), room, number))
                     ? null
                     : messageHandler.groupchat(
-                            live,
-                            whole,
-                            sender.id(),
-                            sender.principal(),
-                            number,
-                            sender instanceof ClientSession && sender.isResumable(),
-                            now());
+                            live, whole, sender.sessionId(), sender.principal(), number, keepsNumbers(sender), now());
         };
         return () -> MucElements.isSubject(message)
                 ? committer.change(message, sender, decision, () -> {})
@@ -420,13 +426,13 @@ public final class RoomStanzaDispatcher {
                     LiveRoom live = store.at(room);
                     DataForm form = RoomFormDispatcher.in(message);
                     if (form != null) {
-                        return forms.handle(live, form, from(message), sender.id(), outgoing);
+                        return forms.handle(live, form, from(message), sender.sessionId(), outgoing);
                     }
                     Element x = RoomException.ifNull(
                             message.child("x", MucElements.USER),
                             Condition.BAD_REQUEST,
                             "a message to all occupants must have the type groupchat");
-                    return messageHandler.invite(live, message, x, sender.id(), outgoing);
+                    return messageHandler.invite(live, message, x, sender.sessionId(), outgoing);
                 },
                 () -> {
                     StanzaError refusal = InviteAndAffiliationMessages.send(

@@ -1,0 +1,28 @@
+package org.trestle.xmpp.stream.component;
+
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.connector.ConnectorProtocol;
+import org.trestle.protocol.connector.StanzaPosition;
+import org.trestle.protocol.xml.Element;
+
+/**
+ * The attributes of a handshake that asks for the acknowledgements of {@link ConnectorProtocol}.
+ *
+ * @param link the name that the connections of one link share, or an empty string if the peer has given none
+ * @param position the last stanza from the log that the link has received
+ */
+public record ConnectorHandshake(String link, StanzaPosition position) {
+    private static final Pattern LINK = Pattern.compile("[A-Za-z0-9_-]{1,64}");
+
+    /** Returns null for the handshake of a plain component. */
+    static @Nullable ConnectorHandshake read(Element handshake) {
+        if (!"1".equals(handshake.attribute(ConnectorProtocol.HANDSHAKE_ATTRIBUTE))) {
+            return null;
+        }
+        String link = handshake.attribute(ConnectorProtocol.LINK_ATTRIBUTE);
+        return new ConnectorHandshake(
+                link != null && LINK.matcher(link).matches() ? link : "",
+                StanzaPosition.parse(handshake.attribute(ConnectorProtocol.POSITION_ATTRIBUTE)));
+    }
+}
