@@ -39,6 +39,13 @@ public interface Tables {
     CompletionStage<Outcome> commitInEpoch(NodeId node, Change change);
 
     /**
+     * Makes the commits of the calling thread depend on the current epoch of {@code node}, until that thread closes the result. Once
+     * the epoch has ended, they fail with {@link ClusterUnavailableException}, even if the node is serving again. It has no
+     * effect below feature level 5.
+     */
+    ListenerRegistration bindToEpoch(NodeId node);
+
+    /**
      * Runs {@code committing} and combines the changes that this task commits into as few log entries as possible. An
      * additional log entry costs much more than an additional change within an entry.
      */

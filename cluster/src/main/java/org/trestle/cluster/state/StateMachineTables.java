@@ -36,12 +36,17 @@ public final class StateMachineTables implements Tables {
     private final TableCatalog catalog;
     private final boolean declaredOnly;
 
+    /** The epoch to which a thread has bound its commits. All views of the tables share it. */
+    private final ThreadLocal<@Nullable Epoch> boundEpoch;
+
+    private record Epoch(NodeId node, long number) {}
+
     /**
      * Creates the tables. {@code log} is queried for each write, because the log changes when the node joins or leaves
      * a cluster.
      */
     public StateMachineTables(ClusterState state, Supplier<ReplicatedLog> log, ApplyBarrier others) {
-        this(state, log, others, TableCatalog.CORE, false);
+        this(state, log, others, TableCatalog.CORE, false, new ThreadLocal<>());
     }
 
     private StateMachineTables(
@@ -49,7 +54,9 @@ public final class StateMachineTables implements Tables {
             Supplier<ReplicatedLog> log,
             ApplyBarrier others,
             TableCatalog catalog,
-            boolean declaredOnly) {
+            boolean declaredOnly,
+            ThreadLocal<@Nullable Epoch> boundEpoch) {
+        this.boundEpoch = boundEpoch;
         this.catalog = catalog;
         this.declaredOnly = declaredOnly;
         this.state = state;
@@ -60,12 +67,12 @@ public final class StateMachineTables implements Tables {
 
     /** Returns a view of the same tables that refuses to write a table which is missing from the catalog. */
     public StateMachineTables declaredOnly() {
-        return new StateMachineTables(state, log, others, catalog, true);
+        return new StateMachineTables(state, log, others, catalog, true, boundEpoch);
     }
 
     /** Returns a view of the same tables with another catalog than {@link TableCatalog#CORE}. */
     public StateMachineTables withCatalog(TableCatalog other) {
-        return new StateMachineTables(state, log, others, other, declaredOnly);
+        return new StateMachineTables(state, log, others, other, declaredOnly, boundEpoch);
     }
 
     @Override
@@ -83,12 +90,25 @@ public final class StateMachineTables implements Tables {
     public CompletionStage<Outcome> commit(Change change) {
         checkDeclared(change);
         ReplicatedTableState.checkDistinct(change);
-        return submit(withRecords(change, new Command.Write(change)));
+        Epoch epoch = boundEpoch.get();
+        return submit(withRecords(
+                change,
+                epoch == null
+                        ? new Command.Write(change)
+                        : new Command.WriteInEpoch(epoch.node(), epoch.number(), change)));
+    }
+
+    @Override
+    public ListenerRegistration bindToEpoch(NodeId node) {
+        if (state.level() >= Cluster.LEVEL_STORE_AND_QUOTAS) {
+            boundEpoch.set(new Epoch(node, state.epochs().epoch(node)));
+        }
+        return boundEpoch::remove;
     }
 
     @Override
     public CompletionStage<Outcome> commitInEpoch(NodeId node, Change change) {
-        if (state.level() < Cluster.LEVEL_STORE_AND_QUOTAS) {
+        if (state.level() < Cluster.LEVEL_STORE_AND_QUOTAS || boundEpoch.get() != null) {
             return commit(change);
         }
         checkDeclared(change);
@@ -140,7 +160,11 @@ public final class StateMachineTables implements Tables {
 
     @Override
     public CompletionStage<Outcome> commitStaged(String name, int pieces) {
-        return submit(new Command.WriteStaged(name, pieces));
+        Command staged = new Command.WriteStaged(name, pieces);
+        // That command has no epoch, so an empty change checks the epoch directly before it.
+        return boundEpoch.get() == null
+                ? submit(staged)
+                : commit(Change.of().build()).thenCompose(current -> submit(staged));
     }
 
     private static CompletionStage<Outcome> done(Outcome outcome) {

@@ -53,6 +53,11 @@ public final class LocalTables implements Tables {
     }
 
     @Override
+    public ListenerRegistration bindToEpoch(NodeId node) {
+        return () -> {};
+    }
+
+    @Override
     public CompletionStage<Outcome> commit(Change change) {
         return tables.commit(change);
     }

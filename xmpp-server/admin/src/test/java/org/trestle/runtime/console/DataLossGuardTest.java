@@ -1,5 +1,6 @@
 package org.trestle.runtime.console;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -70,22 +70,34 @@ final class DataLossGuardTest extends StoreFixture {
     }
 
     @Test
-    void theLockExpiresWhenItsHolderRestarts() throws Exception {
+    void anOperationThatHasLostItsLockChangesNothingMore() throws Exception {
         start(2);
-        String result = DestructiveOperationLock.run(cluster.node(1).cluster, "first", () -> {
-            Await.done(CompletableFuture.runAsync(this::restartSecondNode), Await.CHANGE_TIMEOUT);
-            return DestructiveOperationLock.run(cluster.node(0).cluster, "second", () -> "taken over");
-        });
+        chat("kept");
+        Cluster first = cluster.node(1).cluster;
+        List<DestructiveOperationLock.Operation<?>> steps = List.of(
+                () -> Await.done(store(1).write().deleteOwner(ALICE.owner()).commit(), Await.CHANGE_TIMEOUT),
+                () -> Await.done(first.tables().commitStaged("rollback", 0), Await.CHANGE_TIMEOUT),
+                () -> {
+                    DestructiveOperationLock.requireHeld(first);
+                    return true;
+                });
 
-        assertEquals("taken over", result);
-    }
-
-    private void restartSecondNode() {
-        try {
-            cluster.node(1).stop();
-        } catch (InterruptedException interrupted) {
-            throw new AssertionError(interrupted);
+        for (DestructiveOperationLock.Operation<?> step : steps) {
+            ConsoleException failure = assertThrows(
+                    ConsoleException.class,
+                    () -> DestructiveOperationLock.run(first, "first", () -> {
+                        assertDoesNotThrow(cluster.node(1)::startEpoch);
+                        assertTrue(DestructiveOperationLock.run(cluster.node(0).cluster, "second", () -> true));
+                        return step.run();
+                    }));
+            assertTrue(failure.getMessage().startsWith("\"first\" has stopped"), failure.getMessage());
         }
-        cluster.node(1).start();
+
+        assertEquals(List.of("kept"), texts(0, ALICE));
+        assertTrue(DestructiveOperationLock.run(
+                first,
+                "first",
+                () -> Await.done(store(1).write().deleteOwner(ALICE.owner()).commit(), Await.CHANGE_TIMEOUT)
+                        .applied()));
     }
 }

@@ -68,7 +68,9 @@ public final class MemberRemovalGuard implements Membership {
         }
         try {
             DestructiveOperationLock.run(cluster, "xmpp cluster remove", () -> {
-                Await.membership(check(leaving, force, progress).thenCompose(allowed -> removal.get()));
+                Await.membership(check(leaving, force, progress));
+                DestructiveOperationLock.requireHeld(cluster);
+                Await.membership(removal.get());
                 return true;
             });
             return CompletableFuture.completedFuture(null);

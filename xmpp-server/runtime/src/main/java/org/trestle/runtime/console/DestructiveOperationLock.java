@@ -14,7 +14,9 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.error.ErrorCategory;
@@ -24,7 +26,8 @@ import org.trestle.runtime.shell.ConsoleException;
  * Lets only one destructive operation run in the cluster at a time, so that two operations cannot each rely on data
  * that the other one deletes. The lock is a replicated row that is written conditionally, so the Raft log decides
  * between concurrent commands. It expires with its holder's epoch, that is, when that node restarts, is fenced or is
- * removed. It is not reentrant.
+ * removed. The operation's commits are bound to that epoch, so it cannot continue without the lock. The lock is not
+ * reentrant.
  */
 public final class DestructiveOperationLock {
 
@@ -53,6 +56,9 @@ public final class DestructiveOperationLock {
         }
     }
 
+    /** The version of the row that this node has written, and the epoch in which it did. */
+    private record Claim(long version, long epoch) {}
+
     private DestructiveOperationLock() {}
 
     /**
@@ -63,12 +69,37 @@ public final class DestructiveOperationLock {
      */
     public static <T> T run(Cluster cluster, String command, Operation<T> operation)
             throws ConsoleException, IOException {
-        long version = acquire(cluster, command);
+        // The claim is bound too, so that the lock and the operation have the same epoch.
+        ListenerRegistration binding = cluster.tables().bindToEpoch(cluster.self());
+        Claim claim = null;
         try {
+            claim = acquire(cluster, command);
             return operation.run();
+        } catch (ConsoleException failure) {
+            if (claim != null
+                    && failure.getCause() instanceof ClusterUnavailableException
+                    && epoch(cluster, cluster.self()) != claim.epoch()) {
+                throw new ConsoleException(
+                        ErrorCategory.BUSY,
+                        "\"" + command
+                                + "\" has stopped, because this node was out of contact with the cluster, which has ended its lock. Repeat the command",
+                        failure);
+            }
+            throw failure;
         } finally {
-            release(cluster, version);
+            binding.close();
+            if (claim != null) {
+                release(cluster, claim.version());
+            }
         }
+    }
+
+    /**
+     * Fails if the calling operation has lost its lock. An operation calls this after a long check, before a destructive
+     * step that is not a commit of its own thread. Blocks.
+     */
+    public static void requireHeld(Cluster cluster) throws ConsoleException {
+        Await.done(cluster.tables().commit(Change.of().build()), Await.CHANGE_TIMEOUT);
     }
 
     /** Returns whether an operation holds the lock, according to this node's state. Does not block. */
@@ -77,7 +108,7 @@ public final class DestructiveOperationLock {
         return row != null && nameIfRunning(cluster, Holder.decode(row)) != null;
     }
 
-    private static long acquire(Cluster cluster, String command) throws ConsoleException {
+    private static Claim acquire(Cluster cluster, String command) throws ConsoleException {
         long deadline = System.nanoTime() + MAX_WAIT.toNanos();
         while (true) {
             Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
@@ -85,7 +116,8 @@ public final class DestructiveOperationLock {
             Holder holder = row == null ? null : Holder.decode(row);
             String node = holder == null ? null : nameIfRunning(cluster, holder);
             if (holder == null || node == null) {
-                byte[] claim = new Holder(cluster.self(), epoch(cluster, cluster.self()), command).encode();
+                long epoch = epoch(cluster, cluster.self());
+                byte[] claim = new Holder(cluster.self(), epoch, command).encode();
                 Change change = Change.of()
                         .put(TABLE, KEY, claim, row == null ? Change.ABSENT : row.version())
                         .build();
@@ -93,7 +125,7 @@ public final class DestructiveOperationLock {
                         .applied();
                 Row claimed = cluster.tables().get(TABLE, KEY);
                 if (applied && claimed != null) {
-                    return claimed.version();
+                    return new Claim(claimed.version(), epoch);
                 }
             } else if (System.nanoTime() - deadline > 0) {
                 throw new ConsoleException(

@@ -64,8 +64,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
             members.add(member);
             member.start();
             await(member.tables.commit(member.state.memberRowsChange(member.id, 1 << 30)));
-            NodeAddress address = new NodeAddress("127.0.0.1", 5290 + i);
-            await(new MemberCommandSubmitter(() -> log).up(new MemberRecord(member.id, "node" + i, address, address)));
+            member.startEpoch();
         }
     }
 
@@ -174,11 +173,17 @@ public final class StoreCluster implements AutoCloseable, Timers {
         private final Map<String, Function<byte[], CompletionStage<byte[]>>> handlers = new ConcurrentHashMap<>();
         private volatile boolean up;
         private volatile boolean isolated;
-        private long epoch;
 
         private Member(int index) {
             id = new NodeId("00000000000000a" + index);
             files = directory.resolve("node " + index + "?");
+        }
+
+        /** Ends the node's epoch and starts the next one, as happens when it has been cut off for longer than its lease. */
+        public void startEpoch() throws Exception {
+            int index = members.indexOf(this);
+            NodeAddress address = new NodeAddress("127.0.0.1", 5290 + index);
+            await(new MemberCommandSubmitter(() -> log).up(new MemberRecord(id, "node" + index, address, address)));
         }
 
         /** Starts the node and replays the whole log. */
@@ -223,12 +228,13 @@ public final class StoreCluster implements AutoCloseable, Timers {
         private ListenerRegistration observe(ClusterListener listener) {
             members.stream()
                     .filter(member -> member.up)
-                    .forEach(member -> listener.nodeUp(member.id, "", member.epoch));
+                    .forEach(member ->
+                            listener.nodeUp(member.id, "", state.epochs().epoch(member.id)));
             return () -> {};
         }
 
         private void serve() {
-            epoch++;
+
             up = true;
             registry = new SimpleMeterRegistry();
             store = new ReplicatedStore(feed, cluster, clock, registry).start();
