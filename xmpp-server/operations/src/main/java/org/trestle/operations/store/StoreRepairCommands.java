@@ -3,7 +3,9 @@ package org.trestle.operations.store;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.error.ErrorCategory;
@@ -16,8 +18,10 @@ import org.trestle.runtime.console.DataLossGuard;
 import org.trestle.runtime.console.DestructiveOperationLock;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.replica.ReplicatedStore;
+import org.trestle.store.replica.SalvageResult;
 import org.trestle.store.replica.StoreHealth;
 import org.trestle.store.replica.StoreVerification;
+import org.trestle.store.sqlite.SalvageBaseline;
 
 /** The commands {@code xmpp store verify} and {@code xmpp store rebuild}. */
 final class StoreRepairCommands {
@@ -82,11 +86,11 @@ final class StoreRepairCommands {
         }
         // An operator must be able to salvage a store while the cluster has no quorum. That deletes no intact copy.
         return cluster.serving() || store.health().isComplete()
-                ? DestructiveOperationLock.run(cluster, "xmpp store rebuild", () -> rebuildLocked(request))
-                : rebuildLocked(request);
+                ? DestructiveOperationLock.run(cluster, "xmpp store rebuild", () -> rebuild(request, true))
+                : rebuild(request, false);
     }
 
-    private Confirmation rebuildLocked(ConsoleRequest request) throws ConsoleException {
+    private Confirmation rebuild(ConsoleRequest request, boolean isLocked) throws ConsoleException {
         List<MemberReplicaHealth> others = survey().stream()
                 .filter(member -> !member.id().equals(cluster.self()))
                 .toList();
@@ -94,6 +98,9 @@ final class StoreRepairCommands {
         if (others.stream().anyMatch(MemberReplicaHealth::isComplete)) {
             if (complete) {
                 checkReplacement(request, others);
+            }
+            if (isLocked) {
+                DestructiveOperationLock.requireHeld(cluster);
             }
             StoreVerifier.await(store.rebuild());
             return Confirmation.of(
@@ -105,12 +112,49 @@ final class StoreRepairCommands {
         if (!request.has(ACCEPT_LOSS)) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
-                    "no reachable member has a complete copy of the store. Start the members that are down, restore a backup, "
-                            + "or repeat the command with --accept-loss to continue with the records that are still readable");
+                    "no reachable member has a complete copy of the store, and that of this node "
+                            + defect(store.health())
+                            + ". Start the members that are down, restore a backup, or repeat the command with --accept-loss to continue with the records that are still readable");
         }
-        Await.withoutTimeout(store.acceptLoss());
+        for (MemberReplicaHealth member : others) {
+            if (member.health() == null) {
+                request.progress("WARNING: " + member.name()
+                        + " does not answer, so records that only it has are not collected");
+            }
+        }
+        if (!Await.withoutTimeout(store.salvage())) {
+            return Confirmation.of("the store of this node has become complete; nothing was lost");
+        }
+        if (isLocked) {
+            DestructiveOperationLock.requireHeld(cluster);
+        }
+        SalvageResult result = Await.withoutTimeout(store.acceptLoss());
         return Confirmation.of(
-                "this node continues with the records that it and the reachable members could read; any others are lost. \"xmpp store usage\" shows what is left");
+                "this node continues with the records that it and the reachable members could read: "
+                        + records(result.kept().archiveRecords(), result.kept().keyedRecords())
+                                .describe(),
+                describe(result.loss()));
+    }
+
+    private static String defect(StoreHealth health) {
+        return health.missing() > 0 && health.state() == StoreHealth.State.CATCHING_UP
+                ? "lacks up to "
+                        + DataLoss.of(health.missing(), "write", "writes").describe()
+                : "is unusable (" + Objects.requireNonNullElse(health.problem(), "it has not been verified") + ")";
+    }
+
+    private static DataLoss records(long archived, long profile) {
+        return DataLoss.of(archived, "archived message", "archived messages")
+                .and(profile, "profile record", "profile records");
+    }
+
+    private static String describe(SalvageBaseline.@Nullable Loss loss) {
+        if (loss == null) {
+            return "the number of lost records is unknown; compare \"xmpp store usage\" with \"backup check\" of a recent backup";
+        }
+        DataLoss lost = records(loss.archiveRecords(), loss.keyedRecords())
+                .and(loss.missedWrites(), "write that this node had missed", "writes that this node had missed");
+        return lost.isEmpty() ? "no record was lost" : "the loss is at most " + lost.describe();
     }
 
     /** Refuses to replace a complete copy that other members still need, or that has records which they lack. */

@@ -132,6 +132,21 @@ final class StoreRepairTest extends StoreFixture {
     }
 
     @Test
+    void acceptingALossShowsItsAmount() throws Exception {
+        fill(1);
+        StoreFileEditor.loseRow(cluster.node(0), "records");
+        assertRefused("is damaged", () -> repair(0).verify(PLAIN));
+        assertRefused("that of this node is unusable (record 3 is missing)", () -> rebuild(0, PLAIN));
+
+        assertEquals(
+                List.of(
+                        "this node continues with the records that it and the reachable members could read: 4 archived messages",
+                        "the loss is at most 2 archived messages"),
+                rebuild(0, new ConsoleRequest(List.of(), Map.of("--accept-loss", ""), null))
+                        .lines());
+    }
+
+    @Test
     void lowerLimitsShowWhatTheyWouldDelete() throws Exception {
         fill(1);
         cluster.advance(Duration.ofDays(3));

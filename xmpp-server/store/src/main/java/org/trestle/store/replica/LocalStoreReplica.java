@@ -19,8 +19,10 @@ import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.SequencedOperation;
 import org.trestle.store.sqlite.DigestRange;
 import org.trestle.store.sqlite.OperationBatch;
+import org.trestle.store.sqlite.SalvageBaseline;
 import org.trestle.store.sqlite.SequenceGap;
 import org.trestle.store.sqlite.SqliteEngine;
+import org.trestle.store.sqlite.StoreSalvage;
 
 /**
  * This node's replica of the store: the open SQLite file, its commits, and recovery from write failures. The operations
@@ -60,6 +62,9 @@ public final class LocalStoreReplica {
     private @Nullable LatestStoreWritePosition head;
     private @Nullable SqliteEngine engine;
     private @Nullable String failure;
+
+    /** The expected content during a salvage, which lasts across repeated commands. Null if it is unknown. */
+    private @Nullable SalvageBaseline baseline;
 
     LocalStoreReplica(StoreFiles files) {
         this.files = files;
@@ -161,6 +166,7 @@ public final class LocalStoreReplica {
         uncommitted.clear();
         uncommittedBytes = 0;
         failure = null;
+        baseline = null;
         condition.reset();
     }
 
@@ -340,6 +346,7 @@ public final class LocalStoreReplica {
     /** Records that the copied records have been verified, and deletes the file that they replace. */
     void markVerified() throws IOException {
         engine().markVerified();
+        baseline = null;
         commit();
         if (engine().isComplete() && !isDamaged()) {
             files.deleteSetAside(head().history());
@@ -381,6 +388,9 @@ public final class LocalStoreReplica {
         if (engine != null && engine.isComplete() && !isDamaged()) {
             return false;
         }
+        if (baseline == null) {
+            baseline = readBaseline();
+        }
         List<SequencedOperation> recent = List.copyOf(uncommitted);
         attempt(() -> {
             if (isDamaged()) {
@@ -404,6 +414,35 @@ public final class LocalStoreReplica {
         return true;
     }
 
+    /** Returns null if the counters are unreadable, or belong to the result of an earlier salvage. */
+    private @Nullable SalvageBaseline readBaseline() {
+        try {
+            return engine == null || (engine.hasAllOperations() && !isDamaged())
+                    ? null
+                    : run(copy -> engine().salvageBaseline());
+        } catch (IOException | SQLException unreadable) {
+            return null;
+        }
+    }
+
+    /**
+     * Returns the next intact rows of a table for another node's salvage, or none at the end. They include the rows of the
+     * files that were set aside, because this node deletes those once it has copied the result.
+     */
+    List<SequencedOperation> readableRows(StoreSalvage.Table table, long after, int maxBytes)
+            throws IOException, SQLException {
+        List<List<SequencedOperation>> batches = new ArrayList<>();
+        Path damaged = engine == null && isDamaged() ? files.currentFile(head().history()) : null;
+        batches.add(
+                damaged == null
+                        ? engine().readableRows(table, after, maxBytes)
+                        : StoreSalvage.batch(damaged, table, after, maxBytes));
+        for (Path file : files.setAsideFiles(head().history())) {
+            batches.add(StoreSalvage.batch(file, table, after, maxBytes));
+        }
+        return StoreSalvage.merge(batches);
+    }
+
     /** Adds the rows of another node that this replica lacks, and commits them. */
     boolean addSalvaged(List<SequencedOperation> rows) {
         attempt(() -> {
@@ -415,11 +454,14 @@ public final class LocalStoreReplica {
     }
 
     /** Ends a {@link #salvage}: marks this replica as complete, although records may be lost. */
-    boolean acceptLoss() {
+    SalvageResult acceptLoss() throws SQLException {
         engine().abandonGaps();
+        SalvageResult result =
+                new SalvageResult(engine().totals(null), baseline == null ? null : engine().lossSince(baseline));
         engine().markVerified();
         commit();
-        return true;
+        baseline = null;
+        return result;
     }
 
     /**

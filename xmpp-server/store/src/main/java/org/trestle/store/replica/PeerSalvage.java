@@ -29,9 +29,8 @@ final class PeerSalvage {
             long history = in.number();
             StoreSalvage.Table table = StoreSalvage.Table.valueOf(in.text());
             long after = in.number();
-            return worker.submit(history, 0, copy -> copy.engine().readableRows(table, after, BATCH_BYTES))
-                    // A node that cannot open its file has nothing to contribute.
-                    .exceptionally(unreadable -> List.of())
+            // A failure must reach the caller, because an empty answer means that this node has no more rows.
+            return worker.submit(history, 0, copy -> copy.readableRows(table, after, BATCH_BYTES))
                     .thenApply(PeerSalvage::encode);
         });
     }

@@ -310,19 +310,24 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     }
 
     /**
-     * Marks this node's replica of the store as complete, after it has collected the records that this node and the
-     * other members can still read. All other records are lost.
+     * Collects the records that this node and the other running members can still read. Fails if one of them does not
+     * supply all of its rows. It deletes nothing, and can be repeated.
      */
-    public CompletionStage<Boolean> acceptLoss() {
+    public CompletionStage<Boolean> salvage() {
         LatestStoreWritePosition head = head();
-        if (head == null) {
-            return CompletableFuture.completedFuture(false);
-        }
         return locally(LocalStoreReplica::salvage, false)
-                .thenCompose(needed -> needed
+                .thenCompose(needed -> needed && head != null
                         ? scrubber.inBackground(() -> peerSalvage.collect(head.history(), rpc.peers()))
-                                .thenCompose(collected -> locally(LocalStoreReplica::acceptLoss, false))
+                                .thenApply(collected -> true)
                         : CompletableFuture.completedFuture(false));
+    }
+
+    /**
+     * Marks the result of {@link #salvage} as complete. The other members then replace their copies with it, so all other
+     * records are lost.
+     */
+    public CompletionStage<SalvageResult> acceptLoss() {
+        return locally(LocalStoreReplica::acceptLoss, new SalvageResult(StorageUsageTotals.NONE, null));
     }
 
     Tables tables() {

@@ -128,6 +128,12 @@ final class StoreFiles {
         }
     }
 
+    /** Returns the SQLite file with this history ID, or null if there is none. */
+    @Nullable
+    Path currentFile(long history) {
+        return existing(history, DATABASE);
+    }
+
     /** Returns the file that was set aside while it was intact, or null if there is none. */
     @Nullable
     Path previousFile(long history) {

@@ -82,6 +82,10 @@ final class ReplicaProgress {
         return Math.max(after, head);
     }
 
+    List<SequenceGap> gaps() {
+        return List.copyOf(gaps);
+    }
+
     long missing() {
         return gaps.stream().mapToLong(gap -> gap.through() - gap.after()).sum();
     }

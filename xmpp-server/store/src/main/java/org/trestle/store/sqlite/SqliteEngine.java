@@ -254,6 +254,16 @@ public final class SqliteEngine implements AutoCloseable {
         }
     }
 
+    public SalvageBaseline salvageBaseline() throws SQLException {
+        return new SalvageBaseline(progress.head, totals(null), progress.gaps());
+    }
+
+    /** Returns what this replica lacks of the baseline, or null if that cannot be counted. */
+    public SalvageBaseline.@Nullable Loss lossSince(SalvageBaseline baseline) throws SQLException {
+        catalog.save();
+        return baseline.lossIn(database);
+    }
+
     /** Returns the next intact rows of a table, even if the file is damaged or incomplete. */
     public List<SequencedOperation> readableRows(StoreSalvage.Table table, long after, int maxBytes)
             throws SQLException {

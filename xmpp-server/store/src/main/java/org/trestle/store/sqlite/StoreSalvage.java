@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,15 +34,29 @@ public final class StoreSalvage {
 
     private StoreSalvage() {}
 
-    static void read(Path file, Receiver receiver) throws SQLException {
-        SqliteDatabase database;
+    /** Opens a file, or returns null if it is too damaged for that. */
+    private static @Nullable SqliteDatabase open(Path file) throws SQLException {
         try {
-            database = SqliteDatabase.open(file);
+            return SqliteDatabase.open(file);
         } catch (SQLException failure) {
             if (!StoreDamageException.isDamage(failure)) {
                 throw failure;
             }
             LOG.warn("nothing can be salvaged from {}: {}", file, failure.getMessage());
+            return null;
+        }
+    }
+
+    /** Returns about {@code maxBytes} of the intact rows of a closed file that follow a sequence number. */
+    public static List<SequencedOperation> batch(Path file, Table table, long after, int maxBytes) throws SQLException {
+        try (SqliteDatabase database = open(file)) {
+            return database == null ? List.of() : batch(database, table, after, maxBytes);
+        }
+    }
+
+    static void read(Path file, Receiver receiver) throws SQLException {
+        SqliteDatabase database = open(file);
+        if (database == null) {
             return;
         }
         try (database) {
@@ -80,6 +95,19 @@ public final class StoreSalvage {
             bytes += row.body().length;
         }
         return rows;
+    }
+
+    /** Combines the batches of several files, up to the earliest of their last rows, so that the next call skips none. */
+    public static List<SequencedOperation> merge(List<List<SequencedOperation>> batches) {
+        TreeMap<Long, SequencedOperation> rows = new TreeMap<>();
+        long through = Long.MAX_VALUE;
+        for (List<SequencedOperation> batch : batches) {
+            batch.forEach(row -> rows.putIfAbsent(row.sequence(), row));
+            if (!batch.isEmpty()) {
+                through = Math.min(through, batch.get(batch.size() - 1).sequence());
+            }
+        }
+        return List.copyOf(rows.headMap(through, true).values());
     }
 
     private static @Nullable SequencedOperation nextIntact(SqliteDatabase database, Table table, long lastIntact)

@@ -24,6 +24,7 @@ import org.trestle.store.KeyValueQuery;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.StoreWrite;
+import org.trestle.store.sqlite.SalvageBaseline;
 
 /** A node that has missed operations answers correctly at once, and ends up with the same content as the others. */
 final class StoreCatchUpTest extends StoreFixture {
@@ -87,7 +88,7 @@ final class StoreCatchUpTest extends StoreFixture {
                 refusal(store(1).query(ArchiveQuery.of(ALICE).build())));
         cluster.runUntil(store(1)::isStalled);
 
-        await(store(1).acceptLoss());
+        assertEquals(new SalvageBaseline.Loss(0, 0, 1), acceptLoss(1).loss());
         awaitComplete(1);
         assertEquals(List.of("1"), texts(1, ALICE));
     }

@@ -32,6 +32,7 @@ import org.trestle.store.ArchiveQuery;
 import org.trestle.store.KeyValueQuery;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreWrite;
+import org.trestle.store.sqlite.SalvageBaseline;
 
 /** Damage that no checksum covers is found, is repaired from another node, and reaches no other node. */
 @Tag("slow")
@@ -149,7 +150,7 @@ final class StoreDamageTest extends StoreFixture {
                 refusal(store(0).query(ArchiveQuery.of(BOB).max(100).build())));
         assertEquals(MESSAGES, texts(0, ALICE).size());
 
-        await(store(0).acceptLoss());
+        acceptLoss(0);
         awaitComplete(0);
         assertEquals(MESSAGES + 20, texts(0, BOB).size());
     }
@@ -354,7 +355,40 @@ final class StoreDamageTest extends StoreFixture {
     }
 
     @Test
-    void copiesThatAreDamagedInDifferentPlacesCompleteEachOther() throws Exception {
+    void aSalvageFailsIfAMemberDoesNotSupplyItsRows() throws Exception {
+        List<String> expected = damageBothCopies();
+        // The member still answers requests, but its store's thread runs no task.
+        cluster.node(1).feed.close();
+
+        assertEquals(StoreException.Reason.UNAVAILABLE, refusal(store(0).salvage()));
+        assertEquals(StoreHealth.State.CATCHING_UP, state(0));
+
+        cluster.node(1).isolate(true);
+        cluster.node(1).stop();
+        cluster.node(1).startFromSnapshotOf(cluster.node(0));
+        assertEquals(new SalvageBaseline.Loss(0, 0, 0), acceptLoss(0).loss());
+        awaitComplete(0);
+        assertEquals(expected, content(0));
+    }
+
+    @Test
+    void aSalvageCollectsTheFilesThatAMemberHasSetAside() throws Exception {
+        List<String> expected = damageBothCopies();
+        await(store(1).locally(
+                        copy -> {
+                            copy.restartEmpty(true);
+                            return true;
+                        },
+                        false));
+
+        acceptLoss(0);
+
+        awaitComplete(0);
+        assertEquals(expected, content(0));
+    }
+
+    /** Damages the copies of two nodes in different places, and returns their content before. */
+    private List<String> damageBothCopies() throws Exception {
         fill(2);
         List<String> expected = content(0);
         cluster.node(0).isolate(true);
@@ -365,8 +399,14 @@ final class StoreDamageTest extends StoreFixture {
         assertNotNull(verify(1).damage());
         cluster.node(0).isolate(false);
         cluster.node(1).isolate(false);
+        return expected;
+    }
 
-        await(store(0).acceptLoss());
+    @Test
+    void copiesThatAreDamagedInDifferentPlacesCompleteEachOther() throws Exception {
+        List<String> expected = damageBothCopies();
+
+        acceptLoss(0);
 
         for (int node = 0; node < 2; node++) {
             awaitComplete(node);
@@ -385,7 +425,7 @@ final class StoreDamageTest extends StoreFixture {
         cluster.node(1).isolate(false);
         loseSourceDuringRebuild();
 
-        await(store(1).acceptLoss());
+        acceptLoss(1);
         awaitComplete(1);
 
         assertEquals(10, verify(1).records());

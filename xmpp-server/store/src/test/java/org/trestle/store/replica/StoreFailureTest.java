@@ -99,7 +99,7 @@ final class StoreFailureTest extends StoreFixture {
         assertEquals(StoreHealth.State.DAMAGED, state(0));
         chat("fourth message");
 
-        await(store(0).acceptLoss());
+        acceptLoss(0);
         awaitComplete(0);
         assertEquals(List.of("first message", "third message", "fourth message"), texts(0, ALICE));
     }
@@ -122,7 +122,7 @@ final class StoreFailureTest extends StoreFixture {
                 StoreException.Reason.UNAVAILABLE,
                 refusal(store(0).query(ArchiveQuery.of(ALICE).max(400).build())));
 
-        await(store(0).acceptLoss());
+        acceptLoss(0);
         awaitComplete(0);
         List<String> left = texts(0, ALICE);
         assertTrue(left.size() >= 385 && left.size() < 400, left.size() + " records are left");

@@ -63,6 +63,11 @@ public abstract class StoreFixture {
         cluster.runUntil(() -> state(node) == StoreHealth.State.COMPLETE);
     }
 
+    protected SalvageResult acceptLoss(int node) throws Exception {
+        await(store(node).salvage());
+        return await(store(node).acceptLoss());
+    }
+
     /** Returns whether any of a node's files contains the text. */
     protected boolean filesContain(int node, String text) throws IOException {
         try (Stream<Path> files = Files.list(cluster.node(node).files)) {
