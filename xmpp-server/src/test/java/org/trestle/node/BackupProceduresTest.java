@@ -27,6 +27,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.operations.backup.UnfinishedRestoreAlarms;
 import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.store.replica.StoreLimits;
 
 /** Backups, rollbacks and restores that are interrupted, incomplete or would lose data. */
 @Tag("slow")
@@ -103,6 +104,25 @@ final class BackupProceduresTest {
         terminal.rename("before-rollback-20261121-153000.bak", "undo.bak");
         run(0, "backup rollback undo --force");
         assertEquals("of the second Sam", section.notes.get(SAM));
+    }
+
+    @Test
+    void aRollbackKeepsTheLimitsIfThoseOfTheBackupWouldDeleteData() throws IOException {
+        StoreLimits larger = new StoreLimits(0, 1L << 40, 1 << 20, 0, 1);
+        larger.save(node.tables);
+        delete(SAM);
+        String kept = "the current limits remain, because those of the backup would delete ";
+
+        assertContains(kept + "1 note", run(1, "backup rollback night"));
+        assertContains(kept + "1 note", run(0, "backup rollback night --force"));
+        assertEquals(larger, StoreLimits.of(node.tables));
+        assertEquals(SAVED, section.notes);
+        assertContains(kept + "2 notes", run(0, "backup rollback night"));
+
+        terminal.rename("before-rollback-20261121-153000.bak", "undo.bak");
+        section.notes.clear();
+        run(0, "backup rollback night --force");
+        assertEquals(StoreLimits.DEFAULT, StoreLimits.of(node.tables));
     }
 
     @Test

@@ -9,7 +9,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.BackupSection;
+import org.trestle.cluster.api.Change;
 import org.trestle.runtime.console.DataLoss;
+import org.trestle.store.replica.StoreLimits;
 
 /** A backup section with one note for each owner, whose restore a test can interrupt. */
 final class MemoryBackupSection implements BackupSection {
@@ -52,6 +54,12 @@ final class MemoryBackupSection implements BackupSection {
             notes.putIfAbsent(entry.owner(), new String(entry.content(), StandardCharsets.UTF_8));
         }
         return List.of();
+    }
+
+    /** Any change of the store's limits would delete all notes. */
+    @Override
+    public DataLoss lossFromSetting(Change.Op write) {
+        return StoreLimits.after(write) == null ? DataLoss.NONE : dataOf(null);
     }
 
     @Override

@@ -92,7 +92,7 @@ public interface BackupSection {
     /** Returns the amount of data of these owners, or of all owners if {@code owners} is null. */
     DataLoss dataOf(@Nullable Set<String> owners) throws ConsoleException;
 
-    /** Returns the data that would be deleted because a rollback changes a setting, such as a retention period. */
+    /** Returns the data that a write to a setting, such as a retention period, would delete. A rollback then skips the write. */
     default DataLoss lossFromSetting(Change.Op write) throws ConsoleException {
         return DataLoss.NONE;
     }

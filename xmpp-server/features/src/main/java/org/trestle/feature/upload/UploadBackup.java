@@ -161,7 +161,7 @@ public final class UploadBackup implements BackupSection {
                 files().filter(upload -> upload.expiry(saved).isBefore(now)
                                 && !upload.expiry(current).isBefore(now))
                         .count(),
-                "uploaded file older than the backup's retention",
-                "uploaded files older than the backup's retention");
+                "uploaded file (\"xmpp upload limits\")",
+                "uploaded files (\"xmpp upload limits\")");
     }
 }

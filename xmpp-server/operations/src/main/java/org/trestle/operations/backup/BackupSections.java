@@ -87,12 +87,10 @@ final class BackupSections {
         return data;
     }
 
-    DataLoss lossFromSettings(List<Change.Op> writes) throws ConsoleException {
+    DataLoss lossFromSetting(Change.Op write) throws ConsoleException {
         DataLoss loss = DataLoss.NONE;
         for (BackupSection section : sections) {
-            for (Change.Op write : writes) {
-                loss = loss.and(section.lossFromSetting(write));
-            }
+            loss = loss.and(section.lossFromSetting(write));
         }
         return loss;
     }

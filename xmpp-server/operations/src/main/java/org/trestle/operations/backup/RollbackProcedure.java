@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
@@ -93,7 +94,9 @@ final class RollbackProcedure {
         RollbackPreview preview = preview(now, file);
         LockoutFilter lockouts = new LockoutFilter(
                 now, snapshots.now(), request.option(LockoutFilter.OPTION), preview.replacedAccounts());
-        RollbackPreview writes = RollbackPreview.of(now, file, true, this::isGuest, lockouts::apply);
+        RetainedLimits limits = RetainedLimits.among(preview.settings(), snapshots.sections());
+        RollbackPreview writes = RollbackPreview.of(
+                now, file, true, this::isGuest, op -> limits.covers(op) ? List.of() : lockouts.apply(op));
         preview.replacedAccounts().stream()
                 .filter(writes.unidentifiedAccounts()::contains)
                 .forEach(writes::replace);
@@ -108,6 +111,7 @@ final class RollbackProcedure {
             List<String> lines =
                     new ArrayList<>(List.of("the cluster already matches the backup; nothing was changed"));
             addAccess(lockouts, lines);
+            lines.addAll(limits.describe());
             return new BackupCommandResult(lines, null, List.of());
         }
         String changes = describe(writes, unfinished);
@@ -119,6 +123,9 @@ final class RollbackProcedure {
                             + "; a rollback would make these changes: "
                             + changes + (loss.isEmpty() ? "" : ". It would delete " + loss.describe())
                             + caution(preview) + accessPreview(lockouts)
+                            + limits.describe().stream()
+                                    .map(line -> ". Also, " + line)
+                                    .collect(Collectors.joining())
                             + ". Repeat the command with --force to apply them");
         }
         List<String> lines = new ArrayList<>(List.of("all nodes are rolled back to " + time + ": " + changes));
@@ -126,10 +133,11 @@ final class RollbackProcedure {
             lines.add("the rollback has deleted " + loss.describe());
         }
         addAccess(lockouts, lines);
+        lines.addAll(limits.describe());
         if (!writes.isEmpty()) {
             kept = saveCurrentState(request, file, preview.endedOwners(), lines);
             freeNames(preview);
-            rollBackTables(file, request.option(LockoutFilter.OPTION));
+            rollBackTables(file, request.option(LockoutFilter.OPTION), limits);
         }
         List<String> missing = restoreStoredData(request, file);
         Await.appliedEverywhere(cluster);
@@ -188,11 +196,7 @@ final class RollbackProcedure {
                         .rows(BackupTables.OFFLINE_MESSAGES, owner + "/")
                         .size())
                 .sum();
-        return snapshots
-                .sections()
-                .dataOf(ended)
-                .and(offline, "offline message", "offline messages")
-                .and(snapshots.sections().lossFromSettings(preview.settings()));
+        return snapshots.sections().dataOf(ended).and(offline, "offline message", "offline messages");
     }
 
     private static String caution(RollbackPreview preview) {
@@ -242,10 +246,17 @@ final class RollbackProcedure {
         }
     }
 
-    private void rollBackTables(BackupFile file, @Nullable String restoredAccess) throws ConsoleException, IOException {
+    private void rollBackTables(BackupFile file, @Nullable String restoredAccess, RetainedLimits limits)
+            throws ConsoleException, IOException {
         List<Row> rooms = cluster.tables().rows(RoomBackup.ROOMS);
         TableRestorer.rollBack(
-                cluster.tables(), file, this::isGuest, this::requireAllMembers, snapshots.now(), restoredAccess);
+                cluster.tables(),
+                file,
+                this::isGuest,
+                this::requireAllMembers,
+                snapshots.now(),
+                restoredAccess,
+                limits);
         hasChanged = true;
         for (Row room : rooms) {
             if (cluster.tables().get(RoomBackup.ROOMS, room.key()) == null) {

@@ -37,13 +37,17 @@ final class TableRestorer {
     /** The names whose lockouts a rollback lifts, as the operator has typed them, or null. */
     private final @Nullable String restoredAccess;
 
+    private final RetainedLimits limits;
+
     private TableRestorer(
             Tables tables,
             BackupFile file,
             Predicate<String> guests,
             ChunkedTableChange.Precondition precondition,
             @Nullable Instant rollbackTime,
-            @Nullable String restoredAccess) {
+            @Nullable String restoredAccess,
+            RetainedLimits limits) {
+        this.limits = limits;
         this.restoredAccess = restoredAccess;
         this.tables = tables;
         this.file = file;
@@ -54,7 +58,7 @@ final class TableRestorer {
 
     /** Replaces the tables of a new node. */
     static void restore(Tables tables, BackupFile file) throws ConsoleException, IOException {
-        new TableRestorer(tables, file, account -> false, () -> {}, null, null).apply();
+        new TableRestorer(tables, file, account -> false, () -> {}, null, null, RetainedLimits.NONE).apply();
     }
 
     /**
@@ -67,9 +71,10 @@ final class TableRestorer {
             Predicate<String> guests,
             ChunkedTableChange.Precondition precondition,
             Instant now,
-            @Nullable String restoredAccess)
+            @Nullable String restoredAccess,
+            RetainedLimits limits)
             throws ConsoleException, IOException {
-        new TableRestorer(tables, file, guests, precondition, now, restoredAccess).apply();
+        new TableRestorer(tables, file, guests, precondition, now, restoredAccess, limits).apply();
     }
 
     /** Other writers may change the tables meanwhile, so the comparison is repeated until no differences remain. */
@@ -82,6 +87,9 @@ final class TableRestorer {
             LockoutFilter lockouts =
                     rollbackTime == null ? null : new LockoutFilter(now, rollbackTime, restoredAccess, Set.of());
             BackupDiff differences = new BackupDiff(now, running, guests, difference -> {
+                if (limits.covers(difference)) {
+                    return;
+                }
                 for (Change.Op op : lockouts == null ? List.of(difference) : lockouts.apply(difference)) {
                     change.add(running ? guarded(now, op) : op);
                     track(now, op, change);

@@ -257,7 +257,7 @@ public final class StoreBackup implements BackupSection {
     public DataLoss lossFromSetting(Change.Op write) throws ConsoleException {
         StoreLimits saved = StoreLimits.after(write);
         DataLoss loss = saved == null ? DataLoss.NONE : StoreCommands.lossUnder(store, saved);
-        return loss.isEmpty() ? loss : DataLoss.of(loss.describe() + " because of the backup's store limits");
+        return loss.isEmpty() ? loss : DataLoss.of(loss.describe() + " (\"xmpp store limits\")");
     }
 
     @Override

@@ -157,7 +157,7 @@ final class StoreBackupTest extends StoreFixture {
         await(limits.save(tables()));
         cluster.advance(Duration.ofDays(31));
         assertEquals(
-                "2 archived messages because of the backup's store limits",
+                "2 archived messages (\"xmpp store limits\")",
                 backup.lossFromSetting(rollback).describe());
     }
 }
