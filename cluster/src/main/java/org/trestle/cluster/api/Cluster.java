@@ -1,5 +1,6 @@
 package org.trestle.cluster.api;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -63,6 +64,11 @@ public interface Cluster {
     /** Returns the sites of the members. */
     default Sites sites() {
         return new Sites(tables());
+    }
+
+    /** Returns the members from before a takeover that have not rejoined, and may still return with their files. */
+    default List<SiteRecovery.FormerMember> formerMembers() {
+        return List.of();
     }
 
     /** Returns the feature level that all members support. Each release that extends the cluster protocol raises it. */

@@ -245,6 +245,11 @@ public final class ClusterNode implements Cluster, Membership {
     }
 
     @Override
+    public List<SiteRecovery.FormerMember> formerMembers() {
+        return siteRecovery().formerMembers();
+    }
+
+    @Override
     public Tables tables() {
         return declaredTables;
     }

@@ -46,7 +46,9 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
                     alarm(
                             UPLOADS_AT_RISK,
                             "cannot restore the copies of " + health.failed() + " uploaded files: " + health.reason(),
-                            "start the nodes that are down, or free disk space; \"xmpp upload del\" removes a file that is lost"));
+                            uploads.contents.lost().awaitsFormerMembers()
+                                    ? "the files return with the former members; when their site is back, run \"site rejoin\" on one of them"
+                                    : "start the nodes that are down, or free disk space; \"xmpp upload list --lost\" lists the files that cannot be read"));
         }
         long lost = uploads.contents.lost().count();
         // A restore or a rollback writes the records of the files before their content.

@@ -31,6 +31,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.SiteRecovery;
 import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
@@ -46,6 +47,9 @@ public final class InMemoryMembers implements Timers {
     private final List<Member> members = new CopyOnWriteArrayList<>();
     private final Set<Runnable> scheduled = ConcurrentHashMap.newKeySet();
     private final AtomicLong nanos = new AtomicLong();
+
+    /** The members from before a takeover that have not rejoined. */
+    volatile List<SiteRecovery.FormerMember> former = List.of();
 
     /** One member. The first member that is up leads. */
     public final class Member implements Cluster, NodeRpc {
@@ -98,6 +102,11 @@ public final class InMemoryMembers implements Timers {
         @Override
         public NodeRpc rpc() {
             return this;
+        }
+
+        @Override
+        public List<SiteRecovery.FormerMember> formerMembers() {
+            return former;
         }
 
         @Override

@@ -2,6 +2,7 @@ package org.trestle.feature.upload;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,6 +16,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.admin.alarm.Alarm;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.SiteRecovery;
+import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.net.http.HttpLimits;
 
 /** Tests the copies of uploads in two sites with two nodes each, and a witness. */
@@ -126,6 +133,26 @@ final class UploadSitesTest {
                         .equals(cluster.node(2).service.filesInOneSite()));
         setUp(true, 0, 1);
         awaitOneCopyInEachSite();
+    }
+
+    @Test
+    void aFileOfAFormerMemberIsLostOnlyWhenThatMemberIsGivenUp() throws Exception {
+        cluster.members.former = List.of(new SiteRecovery.FormerMember(
+                "east-1", new NodeAddress("127.0.0.1", 1), new Placement("east", false), false));
+        cluster.node(0).upload("a", null, CONTENT);
+        UploadService service = cluster.node(0).service;
+        UploadRecord upload = service.store.all().findFirst().orElseThrow();
+        UploadRecord.Stored elsewhere = new UploadRecord.Stored(
+                service.contents.newBlobName(upload), "", List.of(new NodeId("00000000000000ff")), false);
+        service.store.save(upload.with(elsewhere)).toCompletableFuture().join();
+
+        cluster.await("the repair fails", () -> cluster.node(0).alarms().contains(UploadDiagnostics.UPLOADS_AT_RISK));
+        List<Alarm> alarms = new UploadDiagnostics("node", service).now();
+        assertEquals(1, alarms.size(), alarms::toString);
+        assertTrue(alarms.get(0).remedy().contains("\"site rejoin\""), alarms::toString);
+
+        cluster.members.former = List.of();
+        cluster.await("the file is lost", () -> cluster.node(0).alarms().contains(UploadDiagnostics.UPLOADS_LOST));
     }
 
     @Test

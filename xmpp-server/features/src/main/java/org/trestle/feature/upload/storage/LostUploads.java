@@ -29,6 +29,7 @@ public final class LostUploads {
     }
 
     private UploadContentStore.Source findIntactCopy(UploadRecord upload, UploadRecord.Stored file) throws IOException {
+        boolean wasUnreachable = mayBeUnreachable(file);
         Set<String> reasons = new LinkedHashSet<>();
         for (UploadContentStore.Source source : contents.sources(upload, file)) {
             try (InputStream content = new VerifyingInputStream(source.open(0), upload.size(), file.sha256())) {
@@ -39,18 +40,30 @@ public final class LostUploads {
                 reasons.add(FailureCauses.describe(unusable));
             }
         }
-        if (!mayBeUnreachable(file)) {
+        if (wasUnreachable || mayBeUnreachable(file)) {
+            ids.remove(upload.id());
+        } else {
             ids.add(upload.id());
         }
         throw new IOException(String.join("; ", reasons));
     }
 
-    /** Returns whether a member that is down, or a bucket that is unavailable, may still have a copy. */
+    /** Returns whether a node that cannot be asked now, or a bucket that is unavailable, may still have a copy. */
     private boolean mayBeUnreachable(UploadRecord.Stored file) {
+        // A node gets a new ID when it rejoins, so any node may have the copy of a holder that is no longer a member.
+        boolean hasUnknownHolder = !contents.members().containsAll(file.holders());
         return !contents.cluster.serving()
                 || (file.inS3() && contents.bucket.failure() != null)
-                || contents.cluster.status().peers().stream()
-                        .anyMatch(peer -> !peer.up() && file.holders().contains(peer.id()));
+                || awaitsFormerMembers()
+                || contents.cluster.status().servers().stream()
+                        .anyMatch(peer -> !(peer.up() && peer.voting())
+                                && (hasUnknownHolder || file.holders().contains(peer.id())));
+    }
+
+    /** Returns whether a node that had files before a takeover may still rejoin. */
+    public boolean awaitsFormerMembers() {
+        return contents.cluster.formerMembers().stream()
+                .anyMatch(former -> !former.placement().witness());
     }
 
     /** Reads a whole file. Returns why no intact copy can be read now, or null if one can. Blocks. */
