@@ -76,6 +76,11 @@ public interface ReplicatedLog {
         return CompletableFuture.completedFuture(new LastEntry(status.term(), status.commitIndex()));
     }
 
+    /** Returns how far this node has got in receiving and applying the log. */
+    default CatchUpProgress catchUpProgress() {
+        return CatchUpProgress.NONE;
+    }
+
     /** Returns the threads that block when the log's disk stalls. */
     default List<Thread> diskThreads() {
         return List.of();

@@ -54,11 +54,14 @@ final class ClusterJoinFinalizer {
                 + "same \"xmpp cluster join\" again, or cancel the join with \"xmpp cluster remove\".");
         return new MembershipStepRunner(host.files(), crashes, progress)
                 .then("join: open", "starting as a joining node", () -> host.start(ReplicatedLogFactory.Start.JOIN))
-                .then("join: vote", "waiting to become a voter in the cluster", () -> vote(progress))
+                .then(
+                        "join: vote",
+                        "waiting to become a voter in the cluster",
+                        () -> host.catchUp(progress).report(vote(progress)))
                 .then(
                         "join: serve",
                         "waiting until this node accepts connections",
-                        () -> host.awaitServing(SERVING_TIMEOUT))
+                        () -> host.awaitServing(SERVING_TIMEOUT, progress))
                 .then(
                         "join: row",
                         "",

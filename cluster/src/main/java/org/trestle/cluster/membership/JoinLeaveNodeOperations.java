@@ -8,12 +8,14 @@ import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.log.CatchUpMonitor;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.takeover.StaleStateGuard;
@@ -75,6 +77,11 @@ public interface JoinLeaveNodeOperations {
     /** Completes when this node accepts connections, or fails if it does not within {@code timeout}. */
     CompletionStage<Void> awaitServing(Duration timeout);
 
+    /** Like {@link #awaitServing(Duration)}, but the time in which the node catches up with the log does not count. */
+    CompletionStage<Void> awaitServing(Duration timeout, Consumer<String> progress);
+
+    CatchUpMonitor catchUp(Consumer<String> progress);
+
     /**
      * Fences this node, stops its participation in the current cluster, and discards the in-memory state. Succeeds if
      * the node is already stopped.
@@ -86,7 +93,7 @@ public interface JoinLeaveNodeOperations {
      * that it does not know to be committed. {@link #tables} returns the resulting state until {@link #stop} is called.
      * The log itself is not modified.
      */
-    CompletionStage<Void> recoverFromLocalLog();
+    CompletionStage<Void> recoverFromLocalLog(Consumer<String> progress);
 
     /** Starts this node as a cluster member, with the identity and log stored in {@code data/cluster}. */
     CompletionStage<Void> start(ReplicatedLogFactory.Start startMode);

@@ -154,7 +154,7 @@ final class LeaveProcedure {
      */
     private CompletionStage<Void> salvage(Consumer<String> progress) {
         progress.accept("reading all data on this node's disk");
-        return host.recoverFromLocalLog()
+        return host.recoverFromLocalLog(progress)
                 .exceptionallyCompose(failure -> host.stop()
                         .thenCompose(stopped -> host.start(ReplicatedLogFactory.Start.RESUME))
                         .thenCompose(open ->
@@ -248,7 +248,7 @@ final class LeaveProcedure {
                         () -> TakeoverProcedure.isTakeover(journal.read())
                                 ? MembershipStepRunner.poll(
                                         host.timers(), RETRY_DELAY, SERVING_TIMEOUT, host::hasValidLease)
-                                : host.awaitServing(SERVING_TIMEOUT))
+                                : host.awaitServing(SERVING_TIMEOUT, progress))
                 .then("leave: unload", "", () -> copy.restore(host.tables()))
                 .work("leave: clean", "", () -> {
                     DurableFiles.deleteTree(directories.left);

@@ -265,7 +265,7 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
                         + "\"trestle site takeover\".");
             }
             guard.confirmNoTakeover();
-            return host.awaitServing(SERVING_TIMEOUT)
+            return host.awaitServing(SERVING_TIMEOUT, step -> {})
                     .exceptionallyCompose(late -> MembershipStepRunner.refuse(
                             FailureCauses.describe(late) + "; \"xmpp cluster status\" shows why."));
         });

@@ -55,7 +55,10 @@ final class TakeoverProcedure {
     CompletionStage<Void> run(String site, Consumer<String> progress) {
         List<Peer> members = host.status().peers();
         return new MembershipStepRunner(host.files(), crashes, progress)
-                .then("takeover: read", "reading all data on this node's disk", host::recoverFromLocalLog)
+                .then(
+                        "takeover: read",
+                        "reading all data on this node's disk",
+                        () -> host.recoverFromLocalLog(progress))
                 .work("takeover: export", "preparing the new cluster", () -> export(site, members))
                 .end()
                 .exceptionallyCompose(this::abandon)

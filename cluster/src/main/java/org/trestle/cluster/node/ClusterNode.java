@@ -170,6 +170,7 @@ public final class ClusterNode implements Cluster, Membership {
             LOG.warn("{}", failure.getMessage());
             return null;
         });
+        host.catchUp(LOG::info).report(host.whenServing());
         boolean isOnlyMember = host.others().isEmpty();
         if (!isOnlyMember) {
             return CompletableFuture.completedFuture(this);

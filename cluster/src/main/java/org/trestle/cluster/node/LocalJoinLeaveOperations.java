@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -30,6 +31,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.log.CatchUpMonitor;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory;
@@ -283,32 +285,53 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations {
     }
 
     @Override
-    public CompletionStage<Void> awaitServing(Duration timeout) {
+    public CompletionStage<Void> awaitServing(Duration timeout, Consumer<String> progress) {
+        CompletableFuture<Void> serves = whenServing();
+        catchUp(progress)
+                .limit(
+                        serves,
+                        timeout,
+                        () -> new TimeoutException("this node does not serve, and has made no progress for "
+                                + timeout.toSeconds() + " s"));
+        return serves;
+    }
+
+    @Override
+    public CatchUpMonitor catchUp(Consumer<String> progress) {
+        return new CatchUpMonitor(components.timers(), () -> log().catchUpProgress(), progress);
+    }
+
+    /** Completes when this node serves. The caller may complete it earlier. */
+    CompletableFuture<Void> whenServing() {
         CompletableFuture<Void> serves = new CompletableFuture<>();
         ListenerRegistration listening = components.serving().listen(now -> {
             if (now) {
                 serves.complete(null);
             }
         });
+        serves.whenComplete((done, late) -> listening.close());
+        return serves;
+    }
+
+    @Override
+    public CompletionStage<Void> awaitServing(Duration timeout) {
+        CompletableFuture<Void> serves = whenServing();
         Timers.Timer timer = components
                 .timers()
                 .after(
                         timeout,
                         () -> serves.completeExceptionally(
                                 new TimeoutException("this node does not serve after " + timeout.toSeconds() + " s")));
-        return serves.whenComplete((done, late) -> {
-            timer.cancel();
-            listening.close();
-        });
+        return serves.whenComplete((done, late) -> timer.cancel());
     }
 
     @Override
-    public CompletionStage<Void> recoverFromLocalLog() {
+    public CompletionStage<Void> recoverFromLocalLog(Consumer<String> progress) {
         return stop().thenComposeAsync(
                         stopped -> {
                             LogSalvager reading = new LogSalvager(components, self());
                             salvage = reading;
-                            return reading.read();
+                            return reading.read(progress);
                         },
                         components.files());
     }

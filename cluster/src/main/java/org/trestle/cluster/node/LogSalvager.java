@@ -6,11 +6,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.CatchUpProgress;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
@@ -24,7 +26,7 @@ import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
  * running.
  */
 final class LogSalvager {
-    /** The copy must elect this node and apply its entries, which can take longer than one commit timeout. */
+    /** The copy must first elect this node. Attempts during which it applies entries do not count. */
     private static final int MAX_ATTEMPTS = 12;
 
     private final ClusterNodeDependencies components;
@@ -37,7 +39,7 @@ final class LogSalvager {
     }
 
     /** Copies the Raft log and applies all entries of the copy. Must run on the executor for file I/O. */
-    CompletionStage<Void> read() {
+    CompletionStage<Void> read(Consumer<String> progress) {
         ClusterDataDirectorySwitcher directories = components.directories();
         try {
             Files.createDirectories(directories.copy);
@@ -57,17 +59,23 @@ final class LogSalvager {
                         components.timers())
                 .thenCompose(opened -> {
                     log = opened;
-                    return awaitApplied(opened, MAX_ATTEMPTS);
+                    return awaitApplied(opened, MAX_ATTEMPTS, progress);
                 })
                 .thenAccept(index -> {});
     }
 
-    private static CompletionStage<Long> awaitApplied(ReplicatedLog log, int attempts) {
-        return log.barrier()
-                .exceptionallyCompose(
-                        failure -> attempts > 1 && FailureCauses.cause(failure) instanceof ClusterUnavailableException
-                                ? awaitApplied(log, attempts - 1)
-                                : CompletableFuture.failedFuture(failure));
+    private static CompletionStage<Long> awaitApplied(ReplicatedLog log, int attempts, Consumer<String> progress) {
+        CatchUpProgress before = log.catchUpProgress();
+        return log.barrier().exceptionallyCompose(failure -> {
+            CatchUpProgress now = log.catchUpProgress();
+            boolean advanced = now.isCatchingUpSince(before);
+            if (advanced) {
+                progress.accept(now.describeSince(before));
+            }
+            return (advanced || attempts > 1) && FailureCauses.cause(failure) instanceof ClusterUnavailableException
+                    ? awaitApplied(log, advanced ? MAX_ATTEMPTS : attempts - 1, progress)
+                    : CompletableFuture.failedFuture(failure);
+        });
     }
 
     private static void copy(Path from, Path to) throws IOException {

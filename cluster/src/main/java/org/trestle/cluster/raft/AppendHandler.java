@@ -8,6 +8,7 @@ import io.atomix.protocols.raft.protocol.RaftResponse;
 import io.atomix.storage.StorageException;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import org.trestle.cluster.log.CatchUpProgress;
 import org.trestle.cluster.time.Timers;
 
 /**
@@ -26,6 +27,11 @@ final class AppendHandler {
     private long matched;
     private long leaderCommitTerm;
     private long leaderCommit;
+
+    /** The latest commit index that a leader has sent, and the last entry known to match its log. Read on any thread. */
+    private volatile long announcedCommit;
+
+    private volatile long received;
 
     /** The objects that {@link AppendHandler} needs to handle append requests. */
     record Dependencies(
@@ -47,6 +53,7 @@ final class AppendHandler {
     }
 
     CompletableFuture<AppendResponse> append(AppendRequest request, long quorumAge) {
+        announcedCommit = request.commitIndex();
         AppendRequest admitted = guards.admit(request);
         if (admitted == null) {
             return raft.getRaftRole()
@@ -74,6 +81,15 @@ final class AppendHandler {
         });
     }
 
+    /** Thread-safe. */
+    CatchUpProgress catchUpProgress() {
+        return new CatchUpProgress(
+                ((SnapshotFiles) raft.getSnapshotStore()).receivedBytes(),
+                received,
+                raft.getLastApplied(),
+                Math.max(announcedCommit, raft.getCommitIndex()));
+    }
+
     private void mayTruncate(AppendRequest request) {
         long lastKeptIndex = request.prevLogTerm() == 0 ? 0 : request.prevLogIndex();
         if (lastKeptIndex < synced.mark()) {
@@ -93,6 +109,7 @@ final class AppendHandler {
         }
         matchedTerm = request.term();
         matched = response.lastLogIndex();
+        received = matched;
         apply();
     }
 

@@ -27,6 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.CatchUpProgress;
 import org.trestle.cluster.log.DiskFullPeerNotifier;
 import org.trestle.cluster.log.LastEntry;
 import org.trestle.cluster.log.LogException;
@@ -172,7 +173,7 @@ final class AtomixLog implements ReplicatedLog {
                 () -> topology.span(raft));
         replica.onBatch(batcher::applied);
         session = new RaftClientSession(raft, link, appends, type, options.session(), timers, this::begin);
-        membership = new MembershipChange(raft, link, timers);
+        membership = new MembershipChange(raft, link, timers, appends::catchUpProgress);
         refusals = settings.transport().onRefused(loss::onRefused);
         raft.addRoleChangeListener(this::roleChanged);
         raft.addLeaderElectionListener(this::leaderFound);
@@ -458,6 +459,11 @@ final class AtomixLog implements ReplicatedLog {
     @Override
     public void setTopology(MemberTopology current) {
         topology.set(current);
+    }
+
+    @Override
+    public CatchUpProgress catchUpProgress() {
+        return appends.catchUpProgress();
     }
 
     @Override

@@ -18,11 +18,14 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.CatchUpMonitor;
+import org.trestle.cluster.log.CatchUpProgress;
 import org.trestle.cluster.time.Timers;
 
 /**
@@ -44,8 +47,10 @@ final class MembershipChange {
     private final RaftContext raft;
     private final RaftMessageSender link;
     private final Timers timers;
+    private final Supplier<CatchUpProgress> progress;
 
-    MembershipChange(RaftContext raft, RaftMessageSender link, Timers timers) {
+    MembershipChange(RaftContext raft, RaftMessageSender link, Timers timers, Supplier<CatchUpProgress> progress) {
+        this.progress = progress;
         this.raft = raft;
         this.link = link;
         this.timers = timers;
@@ -54,6 +59,14 @@ final class MembershipChange {
     /** Joins through any of {@code seeds}. Completes when this node is a voter. */
     CompletableFuture<Void> join(Collection<NodeId> seeds) {
         Attempt attempt = new Attempt(seeds.stream().map(MemberIds::member).toList());
+        new CatchUpMonitor(timers, progress, step -> {})
+                .limit(
+                        attempt.done,
+                        TIMEOUT,
+                        () -> new ClusterUnavailableException(
+                                "the cluster has not admitted this node, which has made no progress for "
+                                        + TIMEOUT.toSeconds() + " s"
+                                        + (attempt.lastError == null ? "" : ": " + attempt.lastError)));
         raft.getThreadContext().execute(attempt::begin);
         return attempt.done;
     }
@@ -110,13 +123,11 @@ final class MembershipChange {
     private final class Attempt {
         final CompletableFuture<Void> done = new CompletableFuture<>();
         final List<MemberId> seeds;
-        long deadline = timers.nanos() + TIMEOUT.toNanos();
-        long arrived;
+
         int turn;
         int unconfirmedChecks;
 
-        @Nullable
-        String lastError;
+        volatile @Nullable String lastError;
 
         Attempt(List<MemberId> seeds) {
             this.seeds = seeds;
@@ -136,26 +147,13 @@ final class MembershipChange {
             step();
         }
 
-        /**
-         * Extends the deadline as long as snapshot data keeps arriving, because a large state takes long to transfer.
-         */
-        private void extendDeadline(long now) {
-            if (now != arrived) {
-                arrived = now;
-                deadline = timers.nanos() + TIMEOUT.toNanos();
-            }
-        }
-
         private void step() {
-            if (raft.getSnapshotStore() instanceof SnapshotFiles snapshots) {
-                extendDeadline(snapshots.receivedBytes());
+            if (done.isDone()) {
+                return;
             }
             if (link.retired()) {
                 done.completeExceptionally(new IllegalStateException("node " + self().id()
                         + " was removed from this cluster and cannot come back with the same id"));
-            } else if (timers.nanos() - deadline > 0) {
-                done.completeExceptionally(new ClusterUnavailableException("the cluster did not admit this node within "
-                        + TIMEOUT.toSeconds() + " s" + (lastError == null ? "" : ": " + lastError)));
             } else if (!isMember()) {
                 sendRequest(membership(), known -> step());
             } else if (!votes()) {

@@ -43,6 +43,19 @@ final class EngineSimulationTest {
         assertEquals("", String.join("\n", failures));
     }
 
+    @Test
+    void aJoinHasNoTimeLimitWhileItMakesProgress() throws Exception {
+        Path directory = directory();
+        try {
+            new SimulatedTime()
+                    .loadClass(SlowJoin.class.getName())
+                    .getMethod("run", long.class, Path.class)
+                    .invoke(null, FIRST, directory);
+        } finally {
+            delete(directory);
+        }
+    }
+
     /** Prefers a RAM disk, because the engine flushes after every entry. */
     private static Path directory() throws IOException {
         Path memory = Path.of("/dev/shm");

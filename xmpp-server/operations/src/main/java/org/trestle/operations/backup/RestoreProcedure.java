@@ -236,7 +236,7 @@ final class RestoreProcedure {
                     "the token is missing; the first node printed it when it was restored, and \"xmpp "
                             + "cluster invite\" on that node prints a new one");
         }
-        Await.membership(membership.join(member, token, isForced(request), request::progress));
+        Await.membership(request, steps -> membership.join(member, token, isForced(request), steps));
     }
 
     /** Returns the commands to run on the other hosts, one per host. */

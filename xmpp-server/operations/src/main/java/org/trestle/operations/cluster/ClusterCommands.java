@@ -259,8 +259,8 @@ public final class ClusterCommands implements Subsystem {
         if (token != null && token.equals("-")) {
             token = new String(request.terminal().file("-"), StandardCharsets.UTF_8).strip();
         }
-        Await.membership(
-                membership.join(member, token == null ? "" : token, request.has(DROP_DATA), request::progress));
+        String invitation = token == null ? "" : token;
+        Await.membership(request, steps -> membership.join(member, invitation, request.has(DROP_DATA), steps));
         List<String> lines = new ArrayList<>();
         long voters = cluster.status().voters();
         lines.add(
@@ -276,7 +276,7 @@ public final class ClusterCommands implements Subsystem {
         for (String address : request.arguments()) {
             nodes.add(address(address, "form <address> <address>…"));
         }
-        Await.membership(membership.form(nodes, request::progress));
+        Await.membership(request, steps -> membership.form(nodes, steps));
         return Confirmation.of(
                 "this node is in a cluster of " + cluster.status().peers().size());
     }

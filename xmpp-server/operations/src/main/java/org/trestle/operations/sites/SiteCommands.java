@@ -161,7 +161,7 @@ public final class SiteCommands implements Subsystem {
             return report;
         }
         report.planLines().forEach(line -> request.progress(TerminalEscaper.of(line)));
-        Await.membership(recovery.takeOver(request::progress));
+        Await.membership(request, recovery::takeOver);
         return report.asDone();
     }
 
@@ -177,7 +177,7 @@ public final class SiteCommands implements Subsystem {
     }
 
     private Confirmation rejoin(ConsoleRequest request) throws ConsoleException {
-        Await.membership(recovery.rejoin(request::progress));
+        Await.membership(request, recovery::rejoin);
         return Confirmation.of(
                 "this site has joined the new cluster, whose members are now "
                         + Site.names(cluster.status().peers()),

@@ -5,6 +5,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
@@ -49,6 +51,27 @@ public final class Await {
 
     public static <T> T membership(CompletionStage<T> stage) throws ConsoleException {
         return done(stage, MEMBERSHIP_TIMEOUT);
+    }
+
+    /** Starts a membership change, shows its progress, and waits for as long as it keeps reporting progress. */
+    public static <T> T membership(ConsoleRequest request, Function<Consumer<String>, CompletionStage<T>> change)
+            throws ConsoleException {
+        AtomicBoolean reported = new AtomicBoolean();
+        CompletionStage<T> stage = change.apply(step -> {
+            reported.set(true);
+            request.progress(step);
+        });
+        while (true) {
+            try {
+                return membership(stage);
+            } catch (ConsoleException failure) {
+                if (stage.toCompletableFuture().isDone()
+                        || Thread.currentThread().isInterrupted()
+                        || !reported.getAndSet(false)) {
+                    throw failure;
+                }
+            }
+        }
     }
 
     /** Waits for a long-running operation that reports its own progress and always terminates. */
