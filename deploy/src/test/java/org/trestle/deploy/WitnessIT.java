@@ -31,7 +31,18 @@ final class WitnessIT {
             String refusal = String.valueOf(witness.tryCommand("xmpp", "user", "list"));
             assertTrue(refusal.contains("this node is a witness"), refusal);
 
+            Await.untilTrue(
+                    Await.TIMEOUT,
+                    () -> witness.command("xmpp", "doctor"),
+                    () -> witness.command("xmpp", "doctor")
+                            .equals("SUCCESS: this witness votes, and reaches all members\n"));
+
             west.kill();
+            Await.untilTrue(
+                    Await.TIMEOUT,
+                    () -> "the doctor of the witness names " + west,
+                    () -> String.valueOf(witness.tryCommand("xmpp", "doctor"))
+                            .contains("WARNING: the node " + west.name()));
             Await.untilTrue(Await.TIMEOUT, () -> cluster.status(east), () -> leads(cluster, east));
             StoreIT.chat(east, 20);
             List<String> archive = StoreIT.content(east);

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.operations.cluster.ClusterConfig;
 import org.trestle.operations.diagnostics.doctor.DoctorReport;
 import org.trestle.operations.diagnostics.doctor.StartupDiagnosis;
 import org.trestle.runtime.config.ConfigurationException;
@@ -90,7 +91,10 @@ public final class DoctorMain {
             } else {
                 findings = StartupDiagnosis.findings(
                         options.node(),
-                        NodeRuntime::ports,
+                        (config, settings) ->
+                                options.cluster().settings(config).placement().witness()
+                                        ? ClusterConfig.ports(config.listen())
+                                        : NodeRuntime.ports(config, settings),
                         isPackaged ? NodeStartCommandHint.packaged() : commandLine("run", arguments),
                         commandLine("doctor", arguments));
             }

@@ -40,6 +40,7 @@ import org.trestle.operations.sites.SiteAlarms;
 import org.trestle.operations.sites.SiteAnalyzer;
 import org.trestle.operations.sites.SiteCommands;
 import org.trestle.operations.sites.TimeoutCheck;
+import org.trestle.operations.sites.WitnessAlarms;
 import org.trestle.operations.store.MemberRemovalGuard;
 import org.trestle.operations.store.PostgresCommands;
 import org.trestle.operations.store.StoreBackup;
@@ -229,6 +230,7 @@ final class NodeCore {
                 hooks::siteServices,
                 hooks::countFilesInOneSite);
         hooks.addAlarms(new SiteAlarms(analyzer, cluster.siteRecovery()));
+        hooks.addAlarms(new WitnessAlarms(cluster));
         ClusterConfig timing = options.cluster();
         return new SiteCommands(
                 analyzer,

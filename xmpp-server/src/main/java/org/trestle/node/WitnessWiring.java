@@ -7,8 +7,10 @@ import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.capability.Capability;
@@ -24,6 +26,14 @@ import org.trestle.operations.cluster.ClusterCommands;
 import org.trestle.operations.cluster.ClusterConfig;
 import org.trestle.operations.cluster.NodeAddressUpdater;
 import org.trestle.operations.cluster.XmppServiceToggle;
+import org.trestle.operations.diagnostics.alarms.ClusterAlarms;
+import org.trestle.operations.diagnostics.alarms.MemberStartCommandCache;
+import org.trestle.operations.diagnostics.doctor.ClockCheck;
+import org.trestle.operations.diagnostics.doctor.Doctor;
+import org.trestle.operations.diagnostics.doctor.HostChecks;
+import org.trestle.operations.diagnostics.doctor.HostResources;
+import org.trestle.operations.diagnostics.doctor.WitnessChecks;
+import org.trestle.operations.sites.WitnessAlarms;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.network.HostNetworkMonitor;
@@ -35,6 +45,7 @@ import org.trestle.runtime.process.DataDirectoryLock;
 import org.trestle.runtime.process.NativeLibraryDirectory;
 import org.trestle.runtime.process.ReverseOrderCloser;
 import org.trestle.runtime.process.StartException;
+import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.settings.LocalNodeSettings;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.ConsoleServer;
@@ -68,12 +79,16 @@ final class WitnessWiring {
 
         LocalNodeSettings settings = LocalNodeSettings.read(config.data());
         PkiFileResolver files = new PkiFileResolver(PkiDirectory.in(config.data()), () -> settings);
+        Doctor doctor = doctor(options, cluster);
+        started.add("doctor", doctor);
         CommandDispatcher commands = new CommandDispatcher(
-                new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE)
-                        .commands().stream()
-                                .filter(command ->
-                                        CLUSTER_COMMANDS.contains(command.path().get(2)))
-                                .toList(),
+                Stream.concat(
+                                new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE)
+                                        .commands().stream()
+                                                .filter(command -> CLUSTER_COMMANDS.contains(
+                                                        command.path().get(2))),
+                                doctor.commands().stream())
+                        .toList(),
                 OTHER_COMMAND);
         started.add("console", ConsoleServer.open(config.data(), config.console(), commands));
         log.info("witness {} runs with its data in {}", config.node().name(), config.data());
@@ -83,6 +98,17 @@ final class WitnessWiring {
             }
         }));
         return commands;
+    }
+
+    private static Doctor doctor(NodeOptions options, ClusterNode cluster) {
+        NodeConfig config = options.node();
+        return Doctor.ofWitness(List.of(
+                new WitnessChecks(List.of(
+                        new ClusterAlarms(cluster, new MemberStartCommandCache(cluster, options.startCommand())),
+                        new WitnessAlarms(cluster))),
+                new HostChecks(
+                        () -> HostResources.now(config.data()),
+                        new ClockCheck(config.node().name(), new ClusterQuery(cluster), Instant::now))));
     }
 
     /** The other members would count on this node's copies of archives and files, which a witness does not serve. */

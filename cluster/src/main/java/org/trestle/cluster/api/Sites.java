@@ -18,6 +18,7 @@ public final class Sites {
 
     private static final String PLACEMENT = "placement/";
     private static final String WITNESS = " witness";
+    private static final String DISCARDED = "witness-discarded/";
 
     private final Tables tables;
 
@@ -36,6 +37,25 @@ public final class Sites {
 
     public boolean isWitness(NodeId member) {
         return placementOf(member).witness();
+    }
+
+    /** Returns the index up to which a witness has discarded entries that only one site has, or 0 if there are none. */
+    public long discardedBy(NodeId witness) {
+        Row row = tables.get(LatestStoreWritePosition.TABLE, DISCARDED + witness);
+        return row == null ? 0 : Long.parseLong(text(row));
+    }
+
+    /** Records the result of {@link #discardedBy}. */
+    public CompletionStage<Tables.Outcome> recordDiscarded(NodeId witness, long index) {
+        String key = DISCARDED + witness;
+        Change.Builder change = index == 0
+                ? Change.of().delete(LatestStoreWritePosition.TABLE, key)
+                : Change.of()
+                        .put(
+                                LatestStoreWritePosition.TABLE,
+                                key,
+                                Long.toString(index).getBytes(StandardCharsets.US_ASCII));
+        return tables.commit(change.build());
     }
 
     /** Orders the members of {@code site} before all others. Without a label, all members are equal. */

@@ -81,6 +81,14 @@ public interface ReplicatedLog {
         return CatchUpProgress.NONE;
     }
 
+    /**
+     * Returns the last command that a snapshot has replaced for lack of space, although {@link MemberTopology#mayDiscard} did
+     * not allow it. The result is 0 if that has not happened since the log was opened.
+     */
+    default long discardedEarly() {
+        return 0;
+    }
+
     /** Returns the threads that block when the log's disk stalls. */
     default List<Thread> diskThreads() {
         return List.of();

@@ -115,14 +115,18 @@ final class LocalClusterMember {
                 components.timers().on(control),
                 control,
                 components.loop());
-        log.setTopology(new SiteTopology(
+        SiteTopology topology = new SiteTopology(
                 identity.node(),
                 settings.placement(),
                 components.state(),
                 new Sites(components.tables()),
                 components.standbys(),
                 liveness::roundTrip,
-                liveness::appliedBy));
+                liveness::appliedBy);
+        log.setTopology(topology);
+        if (settings.placement().witness()) {
+            new WitnessDiscardReporter(topology, log::discardedEarly).start(components.timers(), () -> closed);
+        }
         diskStalls = new DiskStallHandler(transport.control(), log, liveness, components.timers(), raftSuspended::set);
         leaders = new LeaderTracker(
                 components.timers(), identity.node(), liveness::wasPaused, components.listeners()::elected);

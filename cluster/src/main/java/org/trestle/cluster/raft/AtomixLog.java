@@ -467,6 +467,11 @@ final class AtomixLog implements ReplicatedLog {
     }
 
     @Override
+    public long discardedEarly() {
+        return ((SnapshotFiles) raft.getSnapshotStore()).discardedEarly();
+    }
+
+    @Override
     public List<Thread> diskThreads() {
         return threads.list();
     }

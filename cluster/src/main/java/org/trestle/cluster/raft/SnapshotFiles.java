@@ -31,6 +31,7 @@ final class SnapshotFiles extends SnapshotStore {
     private final RaftStorage storage;
     private final DeduplicatingStateMachine replica;
     private final TopologyView topology;
+    private volatile long discardedEarly;
 
     /** A task that writes to disk. */
     interface WriteTask {
@@ -77,7 +78,16 @@ final class SnapshotFiles extends SnapshotStore {
         long bytes = segments == null
                 ? 0
                 : Arrays.stream(segments).mapToLong(File::length).sum();
-        return bytes >= Math.min(MAX_RETAINED_LOG_BYTES, storage.directory().getUsableSpace());
+        if (bytes < Math.min(MAX_RETAINED_LOG_BYTES, storage.directory().getUsableSpace())) {
+            return false;
+        }
+        discardedEarly = replica.capturedPosition();
+        return true;
+    }
+
+    /** See {@link org.trestle.cluster.log.ReplicatedLog#discardedEarly}. Thread-safe. */
+    long discardedEarly() {
+        return discardedEarly;
     }
 
     /** Returns the total snapshot bytes received from other nodes, which shows whether a transfer makes progress. */

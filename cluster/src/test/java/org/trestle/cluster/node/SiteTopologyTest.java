@@ -71,6 +71,21 @@ final class SiteTopologyTest {
     }
 
     @Test
+    void aWitnessReportsDiscardedEntriesUntilTwoSitesHaveThem() {
+        applied.putAll(Map.of(EAST_1, 9L, EAST_2, 9L, WEST, 5L));
+        new WitnessDiscardReporter(viewOf(WITNESS), () -> 8).update();
+        assertEquals(8, sites.discardedBy(WITNESS));
+
+        WitnessDiscardReporter restarted = new WitnessDiscardReporter(viewOf(WITNESS), () -> 0);
+        restarted.update();
+        assertEquals(8, sites.discardedBy(WITNESS));
+
+        applied.put(WEST, 8L);
+        restarted.update();
+        assertEquals(0, sites.discardedBy(WITNESS));
+    }
+
+    @Test
     void aWitnessKeepsEntriesUntilTwoSitesHaveThem() {
         applied.putAll(Map.of(EAST_1, 9L, EAST_2, 9L, WEST, 5L));
         assertTrue(viewOf(WITNESS).mayDiscard(5));

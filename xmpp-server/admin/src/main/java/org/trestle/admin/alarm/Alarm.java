@@ -36,6 +36,9 @@ public record Alarm(String type, String about, String reason, String description
     /** A site has taken over, and members of the superseded cluster have not rejoined. */
     public static final String SITE_NOT_REJOINED = "siteNotRejoined";
 
+    /** While a site is down, the witness has run out of room for its log. Recent archives are now in only one site. */
+    public static final String WITNESS_LOG_FULL = "witnessLogFull";
+
     /** A configured call bridge tries to connect and is refused. */
     public static final String BRIDGE_REFUSED = "xmppRegistrationFailure";
 

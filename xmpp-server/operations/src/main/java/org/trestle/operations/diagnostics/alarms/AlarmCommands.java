@@ -116,6 +116,7 @@ public final class AlarmCommands implements Subsystem {
                     Alarm.SITE_NOT_REDUNDANT,
                     Alarm.SITE_LABEL_MISSING,
                     Alarm.SITE_NOT_REJOINED,
+                    Alarm.WITNESS_LOG_FULL,
                     Alarm.PEER_DOUBLE,
                     Alarm.PEER_DRAINING -> new DiagnosticFinding(Layer.CLUSTER, Set.of(), text, alarm.remedy());
             case Alarm.BRIDGE_REFUSED ->

@@ -34,6 +34,7 @@ public final class Doctor implements Subsystem {
 
     private final List<Subsystem> parts;
     private final Duration timeout;
+    private final boolean servesClients;
     private final ThreadPoolExecutor threads;
 
     /** @param parts the subsystems to check */
@@ -41,7 +42,17 @@ public final class Doctor implements Subsystem {
         this(parts, TIMEOUT);
     }
 
+    /** Creates the doctor of a witness. */
+    public static Doctor ofWitness(List<Subsystem> parts) {
+        return new Doctor(parts, TIMEOUT, false);
+    }
+
     Doctor(List<Subsystem> parts, Duration timeout) {
+        this(parts, timeout, true);
+    }
+
+    private Doctor(List<Subsystem> parts, Duration timeout, boolean servesClients) {
+        this.servesClients = servesClients;
         this.timeout = timeout;
         this.parts = List.copyOf(parts);
         // Size the queue for two concurrent runs of "xmpp doctor", each with one task per subsystem.
@@ -99,7 +110,7 @@ public final class Doctor implements Subsystem {
                 findings.add(incomplete(part, "this node is stopping"));
             }
         });
-        return new DoctorReport(findings, strict);
+        return new DoctorReport(findings, strict, servesClients);
     }
 
     /**

@@ -23,8 +23,9 @@ import org.trestle.runtime.console.OutputSchema;
  * @param checks the results of all checks, with the root cause first: outages before warnings, and lower layers before
  *     the layers that depend on them
  * @param strict whether a check that is not verified affects the exit code; by default only an outage does
+ * @param servesClients false for a witness, whose report says nothing about the server functions
  */
-public record DoctorReport(List<DiagnosticFinding> checks, boolean strict) {
+public record DoctorReport(List<DiagnosticFinding> checks, boolean strict, boolean servesClients) {
     private static final Comparator<DiagnosticFinding> CAUSE_FIRST = Comparator.comparing(
                     DiagnosticFinding::outcome, Comparator.<CheckOutcome>reverseOrder())
             .thenComparing(finding -> finding.functions().isEmpty())
@@ -67,12 +68,16 @@ public record DoctorReport(List<DiagnosticFinding> checks, boolean strict) {
             .withText(DoctorReport::text)
             .exit(DoctorReport::exitCode);
 
+    public DoctorReport(List<DiagnosticFinding> checks, boolean strict) {
+        this(checks, strict, true);
+    }
+
     public DoctorReport {
         Set<HealthCheckCategory> refused = checks.stream()
                 .filter(finding -> finding.layer() == Layer.LOGIN)
                 .flatMap(finding -> finding.stops().stream())
                 .collect(Collectors.toSet());
-        checks = Stream.concat(checks.stream(), uncovered(checks))
+        checks = Stream.concat(checks.stream(), servesClients ? uncovered(checks) : Stream.empty())
                 .map(finding -> explaining(finding, refused))
                 .distinct()
                 .sorted(CAUSE_FIRST)
@@ -134,6 +139,7 @@ public record DoctorReport(List<DiagnosticFinding> checks, boolean strict) {
      */
     private List<Answer> answers() {
         return Stream.of(HealthCheckCategory.values())
+                .filter(function -> servesClients)
                 .map(function -> checks.stream()
                         .filter(check -> check.functions().contains(function))
                         .findFirst()
@@ -160,7 +166,9 @@ public record DoctorReport(List<DiagnosticFinding> checks, boolean strict) {
     }
 
     private String headline() {
-        return leading().map(DiagnosticFinding::description).orElse(String.join(", ", working()));
+        return leading()
+                .map(DiagnosticFinding::description)
+                .orElse(servesClients ? String.join(", ", working()) : "this witness votes, and reaches all members");
     }
 
     private String text() {
