@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import javax.sql.DataSource;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.postgresql.ssl.DefaultJavaSSLFactory;
 import org.trestle.cluster.api.FailureCauses;
@@ -42,20 +43,28 @@ final class PostgresDatabase implements AutoCloseable {
     PostgresDatabase(PostgresLocation location) {
         this.location = location;
         HikariConfig config = new HikariConfig();
-        config.setDataSource(source(location));
+        config.setDataSource(hosts(location));
         config.setPoolName("postgres");
         config.setAutoCommit(false);
         config.setMaximumPoolSize(MAX_CONNECTIONS);
         config.setMinimumIdle(0);
         config.setInitializationFailTimeout(-1);
-        config.setConnectionTimeout(TimeUnit.SECONDS.toMillis(CONNECT_TIMEOUT_SECONDS));
+        // Each silent host uses up its whole timeout before the next one is tried.
+        config.setConnectionTimeout(TimeUnit.SECONDS.toMillis(CONNECT_TIMEOUT_SECONDS)
+                * location.addresses().size());
         config.setValidationTimeout(TimeUnit.SECONDS.toMillis(2));
         pool = new HikariDataSource(config);
     }
 
-    private static PGSimpleDataSource source(PostgresLocation location) {
+    private static DataSource hosts(PostgresLocation location) {
+        return new FailoverDataSource(location.addresses().stream()
+                .map(address -> source(location, address))
+                .toList());
+    }
+
+    private static DataSource source(PostgresLocation location, String address) {
         PGSimpleDataSource source = new PGSimpleDataSource();
-        source.setUrl("jdbc:" + location.address());
+        source.setUrl("jdbc:" + address);
         source.setSslMode(location.sslMode());
         String ca = location.parameter("sslrootcert");
         if (PostgresLocation.SYSTEM_CA.equals(ca)) {
@@ -85,7 +94,7 @@ final class PostgresDatabase implements AutoCloseable {
      * connect is reported immediately.
      */
     static <T> T once(PostgresLocation location, Work<T> work) throws SQLException {
-        try (Connection connection = source(location).getConnection()) {
+        try (Connection connection = hosts(location).getConnection()) {
             connection.setAutoCommit(false);
             SqlSession sql = begin(connection, location);
             PostgresSchema.migrate(sql, PostgresSchema.MIGRATIONS);

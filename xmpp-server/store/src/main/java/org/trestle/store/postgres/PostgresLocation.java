@@ -2,6 +2,7 @@ package org.trestle.store.postgres;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Matcher;
@@ -64,6 +65,14 @@ public record PostgresLocation(String url, String user, String password) {
     /** Returns the URL without its parameters. */
     String address() {
         return url.split("\\?", 2)[0];
+    }
+
+    /** Returns one URL without parameters for each host. */
+    List<String> addresses() {
+        String[] parts = address().split("/", 4);
+        return Stream.of(parts[2].split(",", -1))
+                .map(host -> "postgresql://" + host + "/" + parts[3])
+                .toList();
     }
 
     /** Returns the last value of a parameter of the URL, or null if it has none. */

@@ -36,6 +36,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.sim.SilentHost;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveIdentifier;
@@ -433,6 +434,15 @@ final class PostgresStoreTest extends StoreConformance {
             cluster.runUntil(() -> holds(standby, "(SELECT count(*) FROM " + schema + ".trestle_records) = 4"));
             cluster.runUntil(() -> tier.problem() == null);
             assertEquals("abcd", read(ArchiveQuery.of(ALICE)));
+        }
+    }
+
+    @Test
+    void aSilentHostBeforeThePrimaryCausesNoFailure() throws Exception {
+        try (SilentHost silent = new SilentHost()) {
+            use(settings.location().url().replace("://", "://" + silent.address() + ","));
+            assertEquals(1, (long) database.<Long>transaction(sql -> 1L));
+            assertEquals(1, (long) PostgresDatabase.<Long>once(settings.location(), sql -> 1L));
         }
     }
 
