@@ -89,6 +89,8 @@ final class SiteTakeoverIT {
         content.read(west1);
         content.read(west2);
         content.store(west1);
+        String rejoin = Advice.await(west1, "siteNotRejoined").commands().get(0);
+        assertFalse(west1.command("xmpp", "alarms").contains("upload del"));
 
         for (NodeProcess node : List.of(east.get(0), east.get(1), witness)) {
             node.start();
@@ -97,7 +99,7 @@ final class SiteTakeoverIT {
             awaitOutput(node, "(?s).*Notice: site west took over.*", "xmpp", "cluster", "status");
             assertFalse(node.listens());
         }
-        east.get(0).command("site", "rejoin");
+        Advice.run(east.get(0), rejoin);
         awaitOutput(west1, "(?s).*5 of 5 up.*", "xmpp", "cluster", "status");
         content.read(east.get(1));
         awaitOutput(west1, "this node sees no active alarms\n", "xmpp", "alarms");

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -40,6 +41,14 @@ final class StoreFaults {
                 Await.TIMEOUT,
                 () -> node + " finds the damage:\n" + node.tail(),
                 () -> node.logged(DAMAGE_FOUND).size() > reports);
+    }
+
+    /** Overwrites a text in the store of a stopped node. */
+    static void overwrite(NodeProcess node, String text) throws IOException {
+        Path file = storeFile(node);
+        String content = Files.readString(file, StandardCharsets.ISO_8859_1);
+        assertTrue(content.contains(text), text);
+        Files.writeString(file, content.replace(text, "#".repeat(text.length())), StandardCharsets.ISO_8859_1);
     }
 
     private static Path storeFile(NodeProcess node) throws IOException {
