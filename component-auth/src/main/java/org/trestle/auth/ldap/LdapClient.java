@@ -216,6 +216,10 @@ public final class LdapClient {
                     step == LdapLoginStep.TLS ? "StartTLS failed" : "the TLS handshake failed",
                     failure);
         }
+        // When its timeout expires, the library closes the socket, and reports only that.
+        if (step == LdapLoginStep.CONNECT && (message.contains("Socket closed") || message.contains("timeout"))) {
+            return new LdapFailure(step, "cannot connect: no answer within " + CONNECT_TIMEOUT_MILLIS / 1_000 + " s");
+        }
         return new LdapFailure(
                 step,
                 step == LdapLoginStep.CONNECT
