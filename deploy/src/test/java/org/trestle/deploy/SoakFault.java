@@ -14,7 +14,7 @@ enum SoakFault {
     STOP("a node is stopped and started") {
         @Override
         void apply(Environment scene) throws IOException, InterruptedException {
-            NodeProcess node = scene.any();
+            NodeProcess node = scene.anyButFirst();
             node.stop();
             scene.pause(3000);
             node.start();
@@ -23,7 +23,7 @@ enum SoakFault {
     KILL("a node is killed and started") {
         @Override
         void apply(Environment scene) throws IOException, InterruptedException {
-            NodeProcess node = scene.any();
+            NodeProcess node = scene.anyButFirst();
             scene.kill(node);
             scene.pause(3000);
             node.start();
@@ -93,6 +93,11 @@ enum SoakFault {
             return cluster.nodes().get(random.nextInt(3));
         }
 
+        /** The first node keeps its process, because a restart would hide a leak. */
+        NodeProcess anyButFirst() {
+            return cluster.nodes().get(1 + random.nextInt(2));
+        }
+
         List<NodeProcess> inAnyOrder() {
             List<NodeProcess> nodes = new ArrayList<>(cluster.nodes());
             Collections.shuffle(nodes, random);
@@ -122,6 +127,10 @@ enum SoakFault {
 
     String description() {
         return description;
+    }
+
+    boolean restartsAllNodes() {
+        return this == RESTART_TWO || this == RESTART_ALL;
     }
 
     abstract void apply(Environment scene) throws IOException, InterruptedException;

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,8 +38,16 @@ import org.trestle.deploy.bridge.OperatorWriteSimulator;
 @Tag("extended")
 final class SoakIT {
     private static final int USER_COUNT = 6;
-    private static final long EVERY_MILLIS = 200;
-    private static final long WRITES_MILLIS = 500;
+    private static final long EVERY_MILLIS = Long.getLong("trestle.interval", 200);
+    private static final long WRITES_MILLIS = 5 * EVERY_MILLIS / 2;
+    private static final int KEPT_WRITES = 200;
+    private static final long VISIT_MILLIS = 5 * EVERY_MILLIS;
+    private static final long SAMPLE_SECONDS = 60;
+    private static final long MINUTES = Long.getLong("trestle.minutes", 0);
+
+    /** A shorter run cannot tell a leak from caches that fill, and from rows that are kept for some minutes. */
+    private static final boolean CHECKS_FOR_LEAKS = MINUTES >= 60;
+
     /** The longest interval between faults. */
     private static final int CALM_MILLIS = 1000 * Integer.getInteger("trestle.calm", 2);
     /** Overrides the longer timeouts of {@link NodeProcess}. */
@@ -54,6 +63,8 @@ final class SoakIT {
     private Namespaces network;
     private BridgeTrafficGenerator bridges;
     private OperatorWriteSimulator writes;
+    private SoakVisitors visitors;
+    private SoakResources resources;
 
     @BeforeEach
     void form() throws Exception {
@@ -66,8 +77,8 @@ final class SoakIT {
         if (!Boolean.getBoolean("trestle.patient")) {
             cluster.nodes().forEach(node -> node.configure(DEFAULTS));
         }
-        // The nodes run for only a minute or two, so the optimizing compiler would cost more than it saves.
-        cluster.nodes().forEach(node -> node.java("-XX:TieredStopAtLevel=1"));
+        // The traffic is light, so the optimizing compiler would cost more than it saves.
+        cluster.nodes().forEach(node -> node.java("-XX:TieredStopAtLevel=1 " + SoakResources.JAVA_OPTION));
         cluster.form();
         for (int i = 0; i < USER_COUNT; i++) {
             cluster.addUser("person" + i, "password of " + i);
@@ -81,6 +92,8 @@ final class SoakIT {
         bridges = closing.add(new BridgeTrafficGenerator(secrets, ports, line -> {}));
         writes = new OperatorWriteSimulator(
                 cluster.nodes().stream().map(NodeProcess::directory).toList(), Duration.ofMillis(WRITES_MILLIS));
+        visitors = closing.add(new SoakVisitors(cluster, network.address(254)));
+        resources = new SoakResources(cluster.node(1));
     }
 
     @AfterEach
@@ -91,10 +104,9 @@ final class SoakIT {
     @Test
     void aMajorityAlwaysServesAndNothingThatWasAcknowledgedIsLost() throws Exception {
         int times = Integer.getInteger("trestle.times", SoakFault.values().length);
-        long end = System.nanoTime()
-                + Duration.ofMinutes(Long.getLong("trestle.minutes", 0)).toNanos();
+        long end = System.nanoTime() + Duration.ofMinutes(MINUTES).toNanos();
         System.out.println("soak: seed " + seed);
-        ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+        ScheduledExecutorService timer = Executors.newScheduledThreadPool(3);
         closing.add(timer::shutdownNow);
         for (int i = 0; i < USER_COUNT; i++) {
             users.add(
@@ -103,11 +115,21 @@ final class SoakIT {
         timer.scheduleAtFixedRate(this::sendRandomMessage, 0, EVERY_MILLIS / USER_COUNT, TimeUnit.MILLISECONDS);
         bridges.connect();
         bridges.send(EVERY_MILLIS);
+        writes.keepAtMost(KEPT_WRITES);
         writes.start();
-        List<SoakFault> kinds = kinds();
+        timer.scheduleWithFixedDelay(visitors::visit, 0, VISIT_MILLIS, TimeUnit.MILLISECONDS);
+        timer.scheduleWithFixedDelay(resources::sample, 0, SAMPLE_SECONDS, TimeUnit.SECONDS);
+
+        List<SoakFault> kinds = new ArrayList<>(kinds());
+        kinds.sort(Comparator.comparing(kind -> !kind.restartsAllNodes()));
         int happened = 0;
-        while (happened < times || System.nanoTime() < end) {
-            applyFault(kinds.get(happened++ % kinds.size()));
+        for (int next = 0; happened < times || System.nanoTime() < end; next++) {
+            SoakFault kind = kinds.get(next % kinds.size());
+            boolean hidesLeaks = CHECKS_FOR_LEAKS && next >= kinds.size() && kind.restartsAllNodes();
+            if (!hidesLeaks || kinds.stream().allMatch(SoakFault::restartsAllNodes)) {
+                applyFault(kind);
+                happened++;
+            }
         }
         bridges.stopSending();
         writes.stop();
@@ -168,17 +190,18 @@ final class SoakIT {
         return """
                 # Soak
 
-                Measured with `deploy/soak --minutes %d --calm %d --seed %d` on %s, with Java %s and %d processors. Three nodes run with a heap of
+                Measured with `deploy/soak --minutes %d --calm %d --interval %d --seed %d` on %s, with Java %s and %d processors. Three nodes run with a heap of
                 192 MiB and the default timing, each in its own network namespace. %d users exchange messages, three call bridges exchange stanzas, and
-                an operator adds call bridges on each node in turn. The run injected %d faults. The method is in `docs/reference/benchmarks.md`.
+                an operator adds call bridges on each node in turn. The run injected %d faults.  The method is in `docs/contributing/testing.md`.
 
                 A message is *lost* if it was acknowledged (XEP-0198) but neither delivered nor returned. It is *lost with a killed node* if the sender's
                 or the recipient's node was killed while the message was in flight between them. Call bridges (XEP-0114) have no acknowledgements, so
                 their stanzas can also be lost with a connection.
 
                 """.formatted(
-                        Long.getLong("trestle.minutes", 0),
+                        MINUTES,
                         CALM_MILLIS / 1000,
+                        EVERY_MILLIS,
                         seed,
                         LocalDate.now(ZoneOffset.UTC),
                         Runtime.version(),
@@ -231,6 +254,12 @@ final class SoakIT {
         int lostWrites = writes.lost();
         int differences = writes.differences();
         text.append("| console commands | | %d | | | | | %d |%n".formatted(writes.count(), lostWrites));
+        text.append("\n| activities of changing visitors | completed |\n|---|---|\n");
+        for (SoakVisitors.Activity activity : SoakVisitors.Activity.values()) {
+            text.append(
+                    "| %s | %d |%n".formatted(activity.name().toLowerCase(Locale.ROOT), visitors.completed(activity)));
+        }
+        text.append(resources.table());
         System.out.println(text);
         String file = System.getProperty("trestle.measured");
         if (file != null) {
@@ -240,5 +269,12 @@ final class SoakIT {
         assertEquals(0, differences, "nodes whose state differs");
         assertTrue(count.acknowledged() > 5L * happened, "users send messages: " + count);
         assertEquals(List.of(), avoidable, "acknowledged messages that are neither delivered nor returned");
+        for (SoakVisitors.Activity activity : SoakVisitors.Activity.values()) {
+            assertTrue(visitors.completed(activity) > MINUTES, "the visitors complete " + activity);
+        }
+        if (CHECKS_FOR_LEAKS) {
+            assertTrue(resources.sampleCount() > MINUTES / 2, "most samples of the resources succeed");
+            assertEquals(List.of(), resources.growing(), "resources that still grow in the second half");
+        }
     }
 }

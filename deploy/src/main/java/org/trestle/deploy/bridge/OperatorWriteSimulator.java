@@ -38,6 +38,7 @@ public final class OperatorWriteSimulator {
     private final Thread thread = new Thread(this::write, "writes");
     private final @Nullable HistoryFile history;
     private volatile boolean stopped;
+    private volatile int maxKept = Integer.MAX_VALUE;
 
     /** @param pause the delay between commands */
     public OperatorWriteSimulator(List<Path> directories, Duration pause) {
@@ -50,6 +51,11 @@ public final class OperatorWriteSimulator {
         this.directories = directories;
         this.pause = pause;
         thread.setDaemon(true);
+    }
+
+    /** Makes the operator delete the oldest call bridges, so that a long run does not fill the state. */
+    public void keepAtMost(int bridges) {
+        maxKept = bridges;
     }
 
     public void start() {
@@ -72,6 +78,7 @@ public final class OperatorWriteSimulator {
                         .success()) {
                     acknowledged.add(name);
                     note(directory, EventType.WROTE, Integer.toString(number));
+                    deleteSurplus(directory);
                 }
             } catch (IOException noNodeThere) {
                 // The node was killed, so the write is not acknowledged.
@@ -80,6 +87,14 @@ public final class OperatorWriteSimulator {
                 read(directories.get((number + 1) % directories.size()));
             }
             LockSupport.parkNanos(pause.toNanos());
+        }
+    }
+
+    private void deleteSurplus(Path directory) throws IOException {
+        while (attempted.size() > maxKept) {
+            String oldest = attempted.remove();
+            acknowledged.remove(oldest);
+            NodeConsoleSocketClient.execute(directory, "callbridge", "del", oldest);
         }
     }
 
