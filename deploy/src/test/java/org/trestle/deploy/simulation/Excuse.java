@@ -32,7 +32,7 @@ enum Excuse {
     OLDER_RELEASE,
     /** A stanza was returned because a commit failed or timed out. */
     FAILED_COMMIT,
-    /** A direct stanza and one in the log swapped places while the recipient moved, or a node with a copy was out. */
+    /** A direct stanza and one in the log swapped places while the recipient moved or logged in, or a node with a copy was out. */
     ORDER_BETWEEN_PATHS,
     /** Two direct stanzas swapped places, because a node failed while their recipient moved. */
     ORDER_IN_INTERRUPTED_MOVE,

@@ -233,6 +233,9 @@ final class Guarantee {
                         || stanza.isArchived())) {
             return Excuse.NEW_SESSION_REPEAT;
         }
+        if (isBetween(recipient, EventType.BINDS, first, again) && !incidents.hasConfirmed(first)) {
+            return Excuse.NEW_SESSION_REPEAT;
+        }
         if (isRepeatedOnNewStream(stanza)) {
             return Excuse.LINK_NOT_RESUMED;
         }
@@ -265,7 +268,9 @@ final class Guarantee {
             Set<String> holders = Stream.concat(copies.of(late.number).stream(), copies.of(early.number).stream())
                     .map(Copy::node)
                     .collect(Collectors.toSet());
-            if (!moves.isEmpty() || incidents.isAnyUnreachable(holders, late.micros(), arrival.micros())) {
+            if (!moves.isEmpty()
+                    || incidents.logsInDuring(late.recipient, late.micros(), arrival, arrival)
+                    || incidents.isAnyUnreachable(holders, late.micros(), arrival.micros())) {
                 return Excuse.ORDER_BETWEEN_PATHS;
             }
         }

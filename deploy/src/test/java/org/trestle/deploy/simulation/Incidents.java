@@ -128,6 +128,21 @@ final class Incidents {
                         && login.micros() < recoveryAfter(first.micros()));
     }
 
+    /** Returns whether a client has acknowledged an arrival on the same connection, in time for that to be replicated. */
+    boolean hasConfirmed(HistoryEvent arrival) {
+        long loss = Stream.concat(
+                        all(arrival.actor(), EventType.LOSES),
+                        all("operator", EventType.FAILS)
+                                .filter(failure -> failure.node().equals(arrival.node())))
+                .filter(event -> event.line() > arrival.line())
+                .mapToLong(HistoryEvent::micros)
+                .min()
+                .orElse(Long.MAX_VALUE);
+        return all(arrival.actor(), EventType.CONFIRMS)
+                .anyMatch(confirmation ->
+                        confirmation.line() > arrival.line() && confirmation.micros() < loss - REPLICATION_MICROS);
+    }
+
     /** Returns whether the client logs in again during the same faults. A node may apply that login late. */
     boolean logsInAround(String client, long micros) {
         return logsInAfter(client, micros)

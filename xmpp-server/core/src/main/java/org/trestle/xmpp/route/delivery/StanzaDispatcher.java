@@ -222,7 +222,9 @@ public final class StanzaDispatcher {
             return;
         }
         RebindOrderGuard guard = endpoint instanceof ClientSession session ? session.rebindGuard() : null;
-        if (guard != null && guard.isOvertaken(stanza, envelope.hops())) {
+        // The previous session may have received a numbered message, so it gets a delay stamp instead of being refused.
+        boolean mayArriveLate = stanza instanceof Message && envelope.sequenceNumber() != 0 && envelope.hops() > 1;
+        if (guard != null && guard.isOvertaken(stanza, envelope.hops()) && !mayArriveLate) {
             overtaken(recipient, envelope);
             return;
         }
