@@ -139,7 +139,7 @@ async function moderate(ann, ben) {
   await cyd.locator(".controls .audio[aria-pressed=false]").waitFor();
   await ben.locator(".tile", { hasText: "Cyd" }).getByText("microphone is off").waitFor();
   await click(ben, "Participants");
-  if (await ben.getByRole("button", { name: /Mute|Remove|Lock/ }).count()) throw new Error("a guest is offered moderation");
+  if (await ben.getByRole("button", { name: /Mute|More for|Lock|End for all/ }).count()) throw new Error("a guest is offered moderation");
   await click(ben, "Chat");
   passed("muted");
 
@@ -182,6 +182,7 @@ async function surviveBridge(action, everyone) {
 
 async function remove(ann, ben, cyd) {
   await click(ann, "Participants");
+  await click(ann, "More for Cyd");
   await click(ann, "Remove Cyd");
   await ann.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
   await heading(cyd, "تمت إزالتك من المكالمة");

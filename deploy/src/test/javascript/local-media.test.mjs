@@ -114,8 +114,8 @@ const ACTIONS = {
     if (own.isSharing) model.screen = false;
     own.track("screen")?.end();
   },
-  leave: setPhase("preview"),
-  removal: setPhase("idle"),
+  form: setPhase("preview"),
+  leave: setPhase("idle"),
   join: setPhase("call"),
   "oldest answer": ({ browser }) => browser.answer(0),
   "newest answer": ({ browser }) => browser.answer(-1),
@@ -168,7 +168,7 @@ async function run(sequence, startsInCall) {
     checkSafety(world);
   };
   try {
-    for (const name of [...(startsInCall ? ["join", "oldest answer"] : ["leave"]), ...sequence]) await step(name);
+    for (const name of [...(startsInCall ? ["join", "oldest answer"] : ["form"]), ...sequence]) await step(name);
     while (browser.pending.length) await step("oldest answer");
     checkLiveness(world);
   } catch (failure) {
@@ -182,6 +182,25 @@ test("every short sequence", async () => {
     for (const name of NAMES) await extend([...sequence, name]);
   };
   await extend([]);
+});
+
+test("a microphone that a telephone call takes is not live until it is returned, and a mute meanwhile holds", async () => {
+  const browser = new Browser();
+  Object.defineProperty(globalThis, "navigator", { value: { mediaDevices: browser }, configurable: true });
+  const own = new LocalMedia({ audio: { on: true, id: "" }, video: { on: false, id: "" }, speaker: "" }), announced = [];
+  own.setPhase("call");
+  await settle();
+  browser.answer(0);
+  await settle();
+  own.addEventListener("change", () => announced.push(own.isLive("microphone")));
+  const interrupt = (muted) => Object.assign(own.track("microphone"), { muted }).dispatchEvent(new Event(muted ? "mute" : "unmute"));
+  interrupt(true);
+  assert.ok(own.isOn("audio") && own.isInterrupted("audio"));
+  interrupt(false);
+  interrupt(true);
+  own.silence();
+  interrupt(false);
+  assert.deepEqual(announced, [false, true, false, false, false]);
 });
 
 test("seeded long sequences", async () => {

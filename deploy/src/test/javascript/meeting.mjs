@@ -68,8 +68,9 @@ async function waitingRoom() {
   await ben.submit();
   await heading(ben, "You are in the waiting room");
   await inspect(ben, "waiting");
-  await ann.submit({ name: ann.name, password: "password of Ann" });
-  await ann.reads("Ben Okafor wants to join", ".over");
+  await Promise.all([ann.hears(), ann.submit({ name: ann.name, password: "password of Ann" })]); // The alert is the only sound.
+  await ann.reads("Ben Okafor wants to join\nGuest", ".over");
+  assert.equal(await ann.page.title(), "(1) Ben Okafor wants to join · Planning; Q1 · Trestle");
   await cyd.submit();
   await announces(ann, "Cyd Lin wants to join");
   await inspect(ann, "guests-wait");
@@ -112,8 +113,9 @@ async function invite() {
 /** Ben becomes a moderator, and admits Cyd to a call that he then locks. Everybody stays in it across a reload. */
 async function moderateAndReload() {
   await ann.press("Participants");
+  await ann.press("More for Ben");
   await ann.press("Make moderator: Ben");
-  await ben.reads("The owner has made you a moderator.");
+  await ben.reads("You are now a moderator.");
   await cyd.press("Back");
   await cyd.submit({});
   await ben.press("Admit Cyd");
@@ -150,11 +152,13 @@ async function useKeyboard() {
   await tile(ann, ben.name).locator(".raised", { hasText: "2" }).waitFor();
   assert.deepEqual(await ann.page.locator(".people bdi").allInnerTexts(), [cyd.name, ben.name, ann.name]);
   await inspect(ann, "participants");
+  await ann.press("More for Cyd");
   await ann.press("Remove Cyd");
   await inspect(ann, "remove");
   await ann.press("Cancel");
   await ann.press("Close");
   await ben.page.keyboard.press("p");
+  await ben.press("More for Cyd");
   await ben.press("Lower hand of Cyd");
   await cyd.page.locator(".controls .hand[aria-pressed=false]").waitFor();
   await tile(ann, ben.name).locator(".raised", { hasText: "1" }).waitFor();
@@ -168,6 +172,9 @@ async function useKeyboard() {
   assert.equal(await ben.page.locator("#message").inputValue(), "move on"); // Typing triggers no shortcut.
   await ann.press("Chat");
   assert.equal(await ann.page.getByRole("log").getByRole("link").getAttribute("href"), "https://example.com/plan?v=2");
+  await ann.page.reload();
+  await ann.press("Chat");
+  await ann.reads("My draft", ".messages");
   await inspect(ann, "chat");
   await ann.press("Close");
   await ben.press("Close");
@@ -194,19 +201,76 @@ async function present() {
 async function leave() {
   await cyd.press("Leave");
   await announces(ann, "Cyd Lin has left");
+  await heading(cyd, "You have left the call");
+  await inspect(cyd, "left");
   await cyd.submit({});
   await heading(cyd, "The call is locked");
   await inspect(cyd, "locked");
   await ben.press("Leave");
   await heading(ann, "Nobody else is here yet");
   await inspect(ann, "alone");
-  await ann.press("Leave");
   passed("left for good");
+}
+
+async function admitAndMuteAll() {
+  await ann.press("Participants");
+  await ann.press("Unlock the call");
+  await ann.press("Devices");
+  await ann.page.getByLabel("Alert me").uncheck();
+  await ann.press("Done");
+  await ann.hearsNothing();
+  const { heardAt } = ann.speaker;
+  await Promise.all([ben.submit({}), cyd.press("Try again")]);
+  await ann.reads("Admit all (2)");
+  await ann.hearsNothing();
+  assert.deepEqual([ann.speaker.heardAt, await ann.page.title()], [heardAt, "Planning; Q1 · Trestle"]);
+  await ann.press("Admit all");
+  await ben.press("Microphone");
+  await Promise.all([ann.sees(ben.name), ann.sees(cyd.name), ann.hears()]);
+  await ann.press("Mute all");
+  for (const person of [ben, cyd]) await person.reads("", ".controls .audio[aria-pressed=false]");
+  await Promise.all([ann.hearsNothing(), ben.hears()]);
+  passed("admitted and muted everybody");
+}
+
+/** Both tabs share one loudspeaker, and only Ann speaks. The second tab needs no password. */
+async function useSecondTab() {
+  const tab = Object.assign(new Participant(), ann, { page: await ann.page.context().newPage() });
+  await tab.page.goto(link);
+  await tab.reads("Signed in as ann@");
+  await inspect(tab, "signed-in");
+  await tab.submit();
+  await tab.reads("You are in this call in another tab too");
+  await tab.sees(ann.name);
+  await Promise.all([ann.hearsNothing(), ben.hears()]);
+  await inspect(tab, "second-tab");
+  await tab.press("Microphone");
+  await ann.reads("You are in this call in another tab too");
+  await Promise.all([ann.hearsNothing(), ben.hears()]);
+  await tab.press("Leave");
+  await tab.page.close();
+  await ann.page.getByText("another tab too").waitFor({ state: "hidden" });
+  await ann.page.reload();
+  await ann.sees(ben.name);
+  passed("used a second tab");
+}
+
+async function handOverAndEnd() {
+  await ann.press("Leave");
+  await ann.page.getByLabel("Who moderates").selectOption({ label: "Cyd Lin (Guest)" });
+  await ann.press("Leave");
+  await cyd.reads("You are now a moderator.");
+  await cyd.press("Participants");
+  await cyd.press("End for all");
+  await cyd.reads("End the call for everyone?");
+  await cyd.press("End for all");
+  for (const person of [ben, cyd]) await heading(person, "The call has ended");
+  passed("handed over and ended");
 }
 
 try {
   if (pictures) await Promise.all(people.map(({ page }, index) => page.addInitScript(drawPerson, index)));
-  for (const step of [explainDevices, waitingRoom, invite, moderateAndReload, useKeyboard, present, leave]) await step();
+  for (const step of [explainDevices, waitingRoom, invite, moderateAndReload, useKeyboard, present, leave, admitAndMuteAll, useSecondTab, handOverAndEnd]) await step();
   for (const error of people.flatMap(({ errors }) => errors)) console.log(`FAILED ${error}`);
 } catch (failure) {
   console.log(`FAILED ${failure.stack}; ${people.flatMap(({ errors }) => errors)}`.replace(/\n/g, " "));

@@ -6,6 +6,8 @@ import { calendarFile } from "../../../../xmpp-server/admin/src/main/resources/w
 import { splitLinks } from "../../../../xmpp-server/admin/src/main/resources/web/guest/links.js";
 import { assess, QualityRating } from "../../../../xmpp-server/admin/src/main/resources/web/guest/quality.js";
 import { selectIceServers } from "../../../../xmpp-server/admin/src/main/resources/web/guest/relays.js";
+import { selectCodecs } from "../../../../xmpp-server/admin/src/main/resources/web/guest/senders.js";
+import { simulcastEncodings } from "../../../../xmpp-server/admin/src/main/resources/web/guest/simulcast.js";
 
 test("a calendar program reads back any meeting name", () => {
   const link = "https://join.example.com/join/1000?secret=a-b_c", start = new Date("2027-03-28T00:30:00Z");
@@ -56,7 +58,8 @@ test("the status names the connection that is at fault", () => {
     ["between ben", undefined, link("ben", "poor")],
     ["other ben", undefined, link("ben", "poor"), link("cyd", "good")],
     ["own", undefined, link("ben", "poor"), link("cyd", "poor")],
-    ["reconnecting", undefined, link("ben", "good", "", "reconnecting")],
+    ["other-reconnecting ben", undefined, link("ben", "good", "", "reconnecting")],
+    ["reconnecting", undefined, link("ben", "good", "", "reconnecting"), link("cyd", "good", "", "reconnecting")],
     ["other-reconnecting ben", undefined, link("ben", "good", "", "reconnecting"), link("cyd", "good")],
     ["own", server("poor"), link("ben", "good")],
     ["own", server("good"), link("ben", "poor"), link("cyd", "poor")],
@@ -68,6 +71,22 @@ test("the status names the connection that is at fault", () => {
     assert.equal(`${summary} ${jid}`.trim(), expected, JSON.stringify([mediaServer, links]));
   }
   assert.equal(assess(false, server("good"), []).summary, "reconnecting");
+});
+
+test("one profile of H.264 is offered, and a phone prefers it", () => {
+  const h264 = (profile, mode) => ({ mimeType: "video/H264", sdpFmtpLine: `packetization-mode=${mode};profile-level-id=${profile}` });
+  const [vp8, rtx, vp9] = ["VP8", "rtx", "VP9"].map((name) => ({ mimeType: `video/${name}` })), baseline = h264("42e01f", 1);
+  const supported = [h264("640c1f", 1), h264("42e01f", 0), baseline, vp8, rtx, vp9];
+  assert.deepEqual(selectCodecs(supported, false), [vp8, rtx, baseline]);
+  assert.deepEqual(selectCodecs(supported, true), [baseline, vp8, rtx]);
+  assert.deepEqual(selectCodecs([vp8, vp9], true), [vp8]);
+});
+
+test("a slow computer omits the large layers of its camera, but not those of its screen", () => {
+  const layers = (height, reduction, contentHint) => simulcastEncodings({ contentHint, getSettings: () => ({ width: height * 16 / 9, height }) }, reduction)
+    .filter(({ active }) => active).map(({ scaleResolutionDownBy, maxFramerate = "all" }) => `${height / scaleResolutionDownBy}/${maxFramerate}`).join(" ");
+  assert.deepEqual([layers(720, 0), layers(720, 1), layers(720, 2), layers(180, 2)], ["180/all 360/all 720/all", "180/15 360/15", "180/8", "180/8"]);
+  assert.equal(layers(720, 2, "detail"), layers(720, 0));
 });
 
 test("a participant has a relay in another site for each transport", () => {

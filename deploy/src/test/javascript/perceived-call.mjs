@@ -59,6 +59,7 @@ const toggle = (source, button) => async () => {
 
 async function moderate(action) {
   await ann.press("Participants");
+  if (action === "Remove") await ann.press("More for Ben");
   await ann.press(`${action} Ben`);
   if (action === "Remove") await ann.reads("Remove Ben", "dialog").then(() => ann.press("Remove"));
   await ann.press("Close");
@@ -70,6 +71,8 @@ async function returnsWithoutScreen() {
   await ann.hearsNothing();
   await ben.submit({});
 }
+
+const devicesAreReleased = () => until("Ben's devices are released", () => ben.page.evaluate(() => window.capturing() === 0));
 
 const ACTIONS = {
   microphone: toggle("microphone", "Microphone"),
@@ -93,13 +96,15 @@ const ACTIONS = {
   async leave() {
     if (!intent.screen) await toggle("screen", "Screen")().then(annPerceivesIntent);
     await ben.press("Leave");
+    await ben.reads("You have left the call");
+    await devicesAreReleased();
     await returnsWithoutScreen();
   },
   async removal() {
     if (!intent.screen) await toggle("screen", "Screen")().then(annPerceivesIntent);
     await moderate("Remove");
     await ben.reads("You were removed from the call");
-    await until("Ben's devices are released", () => ben.page.evaluate(() => window.capturing() === 0));
+    await devicesAreReleased();
     await ben.press("Back");
     await returnsWithoutScreen();
   },
@@ -139,7 +144,7 @@ const survive = async (fault, cause) => recover(ann, ben, await cause(), `${mode
 async function interruptUdp() {
   await ben.page.evaluate(() => {
     const link = document.querySelector(".head .link");
-    new MutationObserver(() => { window.wasReconnecting ||= link.textContent === "Reconnecting"; }).observe(link, { childList: true });
+    new MutationObserver(() => { window.wasReconnecting ||= link.textContent.startsWith("Reconnecting"); }).observe(link, { childList: true });
   });
   setUdpLoss(100);
   await Promise.all([until("Ben reads Reconnecting", () => ben.page.evaluate(() => window.wasReconnecting)), sleep(2_000)]);

@@ -47,6 +47,11 @@ try {
   await signIn(page, process.env.PASSWORD);
   await page.getByText("You have no spaces yet").waitFor();
   await inspect(page, "empty");
+  await page.goto(`${origin}/devices`);
+  await page.getByText("You are signed in as alice@").waitFor();
+  await inspect(page, "devices");
+  await page.getByRole("link", { name: "Your spaces" }).click();
+  await page.getByText("You have no spaces yet").waitFor();
   passed("signed in");
 
   await press(page, "New space");
@@ -54,10 +59,22 @@ try {
   await dialog.getByLabel("Passcode").fill("24\u000168");
   assert.equal(await dialog.getByLabel("Passcode").evaluate((input) => input.checkValidity()), false);
   await dialog.getByLabel("Passcode").fill("2468");
+  await dialog.getByLabel("Colleagues skip").check();
   await inspect(page, "new");
   await submit("Create");
   const first = await link();
   assert.deepEqual(await lookUp(page, first), { success: true, name: NAME, waitingRoom: true });
+  await card.getByText("For guests").waitFor();
+  await press(card, "Invite");
+  await dialog.getByRole("img", { name: "QR code" }).waitFor();
+  for (const part of [first, "Passcode: 2468", "Call ID: "]) assert.ok((await dialog.innerText()).includes(part), part);
+  await inspect(page, "invitation");
+  await submit("Done");
+  await card.getByRole("link", { name: "Join" }).click();
+  await page.getByText("Signed in as alice@").waitFor();
+  assert.ok(await page.locator("#password").isHidden());
+  await page.goto(`${origin}/spaces`);
+  await card.waitFor();
   passed("created");
 
   const arabic = await open("ar");
@@ -82,7 +99,7 @@ try {
   passed("limited");
 
   await press(card, "Settings");
-  await dialog.getByLabel("Waiting room").uncheck();
+  await dialog.getByLabel("Waiting room", { exact: true }).uncheck();
   await submit("Save");
   assert.equal(await page.evaluate(() => document.activeElement.textContent), "Settings");
   assert.equal((await lookUp(page, first)).waitingRoom, false);
@@ -97,6 +114,14 @@ try {
   await submit("Delete");
   assert.equal((await lookUp(page, second)).success, false);
   passed("deleted");
+
+  const stored = await arabic.evaluate(() => localStorage.getItem("trestle.account"));
+  const revoked = arabic.waitForEvent("websocket").then((socket) => socket.waitForEvent("close"));
+  await arabic.locator("#sign-out").click();
+  await revoked;
+  await arabic.evaluate((account) => localStorage.setItem("trestle.account", account), stored);
+  await arabic.reload();
+  await arabic.locator("main > [role=alert]").waitFor(); // The server refuses a copy of the token too.
 
   console.log("DELETE THE ACCOUNT");
   await page.getByText("Your session has ended").waitFor();

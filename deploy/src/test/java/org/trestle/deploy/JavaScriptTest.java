@@ -21,7 +21,7 @@ final class JavaScriptTest {
 
     @Test
     void callPagePassesItsUnitTests() throws Exception {
-        NpmTool.test("local-media.test.mjs", "page-logic.test.mjs");
+        NpmTool.test("local-media.test.mjs", "page-logic.test.mjs", "call-recovery.test.mjs");
     }
 
     @Test

@@ -114,7 +114,10 @@ final class PerceivedCallsIT {
                             "raised hands",
                             "chatted",
                             "presented",
-                            "left for good"),
+                            "left for good",
+                            "admitted and muted everybody",
+                            "used a second tab",
+                            "handed over and ended"),
                     PageScript.run(server.wrapper(), "meeting.mjs", Map.of("no_proxy", "*"), Map.of(), link),
                     bridge::log);
         }
@@ -147,6 +150,23 @@ final class PerceivedCallsIT {
     @CsvSource({"mesh, 1", "janus, 3"})
     void aGuestInChromiumIsHeardAndSeenAsIntended(String mode, int seed) throws Exception {
         meet(mode, "chromium", seed);
+    }
+
+    /** The steps are in {@code six-browsers.mjs}. */
+    @Tag("extended")
+    @ParameterizedTest
+    @CsvSource({"mesh, 3001", "janus, 3002"})
+    void sixBrowsersHearAndSeeEachOther(String mode, String callId) throws Exception {
+        try (BridgeProcess bridge =
+                new BridgeProcess(cluster.node(1), "six" + mode, "trestle.bridge.media = " + mode, server.wrapper())) {
+            bridge.start();
+            String link = addSpace("Six " + mode, callId);
+            bridge.awaitReady();
+            assertEquals(
+                    List.of("everyone sees everyone", "everyone hears everyone"),
+                    PageScript.run(server.wrapper(), "six-browsers.mjs", Map.of("no_proxy", "*"), Map.of(), link),
+                    bridge::log);
+        }
     }
 
     private static void meet(String mode, String browser, int seed) throws Exception {

@@ -1,9 +1,10 @@
 // The page at /devices, on which a user issues and revokes a password for each device. It also explains why a sign-in has failed.
+import {currentLogin, signOut} from '../guest/sign-in.js';
 import {brand, copyableText, emptyState, toast} from '../shared/components.js';
 import {byId, el, fill} from '../shared/dom.js';
 import {field} from '../shared/form.js';
 import {formatDate, formatTime, hasText, loadTexts, t} from '../shared/i18n.js';
-import {loadSsoSession, ssoRequest, ssoSignOut, ssoUrl} from '../shared/sso.js';
+import {loadSsoSession, ssoRequest, ssoUrl} from '../shared/sso.js';
 import {showDialog} from '../spaces/forms.js';
 
 /**
@@ -39,6 +40,15 @@ function showSignIn(notice) {
   fill(page, header(), el('main', {class: 'narrow'}, el('h1', {}, t('title')),
     el('p', {role: notice ? 'alert' : null}, notice ?? t(session.enabled ? 'sign-in.why' : 'failed.off')),
     session.enabled && el('div', {class: 'actions'}, el('a', {class: 'button main', href: ssoUrl('/devices')}, t('sso')))));
+}
+
+/** @param {string} user */
+const accountHeader = (user) => header(el('a', {href: '/spaces'}, t('spaces')), el('bdi', {class: 'soft'}, user),
+  el('button', {id: 'sign-out', class: 'button little', type: 'button', onclick: async () => (await signOut(session) ? showSignIn() : toast(t('problem.server')))}, t('sign-out')));
+
+/** @param {string} user has signed in with a password, which also works in chat apps */
+function showNotNeeded(user) {
+  fill(page, accountHeader(user), el('main', {class: 'narrow'}, el('h1', {}, t('title')), el('p', {}, t('not-needed', {user}))));
 }
 
 /** @param {string} reason */
@@ -106,9 +116,8 @@ async function showPasswords(user) {
       !each.current && el('button', {id: `revoke-${each.id}`, class: 'button little danger', type: 'button', 'aria-describedby': `name-${each.id}`,
         onclick: () => revoke(each)}, t(each.browser ? 'sign-out' : 'revoke'))))));
 
-  const signOut = async () => (await ssoSignOut() ? showSignIn() : toast(t('problem.server')));
   await refresh();
-  fill(page, header(el('bdi', {class: 'soft'}, user), el('button', {id: 'sign-out', class: 'button little', type: 'button', onclick: signOut}, t('sign-out'))),
+  fill(page, accountHeader(user),
     el('main', {}, el('div', {class: 'title'}, el('div', {}, title, usage), add), issued, lists));
   title.focus();
 }
@@ -117,7 +126,8 @@ addEventListener('pageshow', (event) => event.persisted && location.reload());
 
 const [session] = await Promise.all([loadSsoSession(), loadTexts('/devices')]);
 document.title = `${t('title')} · Trestle`;
-const problem = query.get('problem');
+const problem = query.get('problem'), login = currentLogin(session);
 if (problem) showFailure(problem);
 else if (session.user) await showPasswords(session.user).catch((failure) => showSignIn(explain(failure)));
+else if (login) showNotNeeded(login.user);
 else showSignIn();

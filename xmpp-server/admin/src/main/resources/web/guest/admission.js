@@ -1,5 +1,6 @@
 // Obtains admission to a call: over HTTP for a guest, and over XMPP for a user who signs in or a participant who rejoins.
 import {Client} from './client.js';
+import {isPermanent} from './connection-supervisor.js';
 import {XmppError, xml} from './xmpp.js';
 
 export const CALLS = 'urn:trestle:calls:0';
@@ -65,13 +66,13 @@ export async function admitUser(credentials, {user, password, others, token}) {
   const client = new Client([location.host, ...others], user, password, token);
   await client.start().catch((failure) => {
     if (!(failure instanceof XmppError)) throw new JoinError('login');
-    throw new JoinError(failure.condition === 'temporary-auth-failure' ? 'too-often' : 'sign-in');
+    if (failure.condition === 'temporary-auth-failure') throw new JoinError('too-often');
+    throw new JoinError(!isPermanent(failure) ? 'service' : password ? 'sign-in' : 'signed-out');
   });
   try {
     return {client, admission: await requestTicket(client, credentials)};
   } catch (failure) {
     client.close();
-    if (!credentials.ticket) client.revokeToken();
     throw new JoinError((failure instanceof XmppError && REFUSALS[failure.condition]) || 'service');
   }
 }

@@ -11,6 +11,8 @@ export class Announcement {
   hand = false;
   /** @type {import('./quality.js').Quality} */
   quality = '';
+  /** By how many steps the others should reduce the video that they send to this computer. */
+  reduction = 0;
   /** Whether the bridge carries a screen beside the camera, and raised hands. With another bridge, a screen replaces the camera. */
   isExtended = false;
   #name;
@@ -72,6 +74,7 @@ export class Announcement {
   #media() {
     const own = this.#own;
     return {audio: own.isLive('microphone') ? 'on' : 'off', screen: own.isSharing && this.isExtended ? 'on' : null, quality: this.quality || null,
+      reduction: this.reduction || null,
       video: own.isSharing && !this.isExtended ? 'screen' : own.isLive('camera') ? 'camera' : 'nothing'};
   }
 }

@@ -1,5 +1,5 @@
-// Authenticates a stream with a password, or with a login token (XEP-0484). The token lets a user's page return to its call after a
-// reload without storing the password.
+// Authenticates a stream with a password, or with a login token (XEP-0484). The token keeps a user signed in across pages and reloads
+// without storing the password.
 import {XmppError, xml} from './xmpp.js';
 
 const SASL = 'urn:ietf:params:xml:ns:xmpp-sasl';
@@ -24,6 +24,7 @@ const base64 = (bytes) => btoa(String.fromCharCode(...bytes));
  * @param {boolean} [invalidate] whether this is the last use of the token
  */
 export async function authenticate(stream, {user, password, token}, invalidate = false) {
+  if (!password && !token?.secret) throw new XmppError('not-authorized');
   const [name, domain] = user.split('@'), plain = base64(utf8(`\0${name}\0${password}`));
   const features = await stream.open(domain);
   if (!token || !features.getElementsByTagNameNS(FAST, 'fast').length || (password && token.secret)) {

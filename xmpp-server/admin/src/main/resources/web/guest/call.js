@@ -1,35 +1,31 @@
-// A call: joins it, tracks the participants that the call bridge announces, and recovers from failures by rejoining. The media
+// A call: tracks the participants that the call bridge announces. membership.js decides about joining and rejoining, and the media
 // belongs to a module from media-modes.js. The protocol is described in docs/reference/call-bridges.md.
-import {CALLS, JoinError, REFUSALS, requestTicket} from './admission.js';
+import {CALLS, JoinError, requestTicket} from './admission.js';
 import {Announcement} from './announcement.js';
 import {Chat} from './chat.js';
 import {MEDIA_MODES} from './media-modes.js';
-import {nicknameOf, readPerson} from './participant.js';
+import {Membership} from './membership.js';
+import {nicknameOf, readIdentity, readPerson} from './participant.js';
 import {assess} from './quality.js';
 import {QualityReport, REPORT_MILLIS} from './quality-report.js';
 import {checkRelays, selectIceServers} from './relays.js';
-import {CLIENT, XmppError, xml} from './xmpp.js';
+import {VideoReduction} from './video-reduction.js';
+import {CLIENT, xml} from './xmpp.js';
 
 const PING = 'urn:xmpp:ping';
 const OCCUPANT = 'http://jabber.org/protocol/muc#user';
 const SERVICES = 'urn:xmpp:extdisco:2';
-/** The interval between pings to the call bridge, and the time after which an unanswered ping suggests a failure. */
-const PING_MILLIS = 1_000, PING_TIMEOUT_MILLIS = 600;
-const JOIN_TIMEOUT_MILLIS = 5_000, RETRY_MILLIS = 400, MOVE_CHECK_MILLIS = 750;
-/** How long the page tries to enter a call, and to return to one. */
-const ENTER_LIMIT_MILLIS = 30_000, REJOIN_LIMIT_MILLIS = 180_000;
+/** The interval between pings to the call bridge. */
+const PING_MILLIS = 1_000;
 /** How long the tile of a participant stays after a rejoin, while that participant rejoins too. */
 const REJOIN_GRACE_MILLIS = 10_000;
 /** The call is given up if no participant has ever been reached for this long. */
 const MEDIA_TIMEOUT_MILLIS = 45_000;
-/** The refusals that a retry cannot overcome. */
-const PERMANENT_ERRORS = ['not-allowed', 'forbidden', 'gone', 'jid-malformed'];
-/** The answers to a ping (XEP-0410) from a bridge that has restarted, and from the server to a guest whose call has ended. */
-const NOT_JOINED_ERRORS = ['not-acceptable', 'not-allowed'];
 
 /**
- * @typedef {'mute' | 'remove' | 'lower-hand' | 'admit' | 'refuse' | 'promote' | 'demote' | 'lock' | 'unlock' | 'waiting-room-on'
- *     | 'waiting-room-off'} Moderation
+ * @typedef {'mute' | 'mute-all' | 'remove' | 'lower-hand' | 'admit' | 'admit-all' | 'refuse' | 'promote' | 'demote' | 'lock' | 'unlock'
+ *     | 'waiting-room-on' | 'waiting-room-off' | 'end'} Moderation
+ * @typedef {{nickname: string, name: string} & import('./participant.js').Identity} WaitingGuest
  */
 
 /** @param {Event} event */
@@ -38,7 +34,7 @@ const elementOf = (event) => /** @type {CustomEvent<Element>} */ (event).detail;
 /** @param {Element} stanza */
 const conditionOf = (stanza) => stanza.getElementsByTagNameNS(CLIENT, 'error')[0]?.firstElementChild?.localName ?? '';
 
-/** Emits `change`, `muted` and `hand-lowered`, and `ended` with a {@link JoinError} when the call has ended for this participant. */
+/** Emits `change`, `muted`, `hand-lowered` and `video-reduced`, and `ended` with a {@link JoinError} when the call has ended for this participant. */
 export class Call extends EventTarget {
   /** The other participants by their JID in the call. @type {Map<string, import('./participant.js').Person>} */
   people = new Map();
@@ -51,10 +47,10 @@ export class Call extends EventTarget {
   hasWaitingRoom = false;
   /** Whether the local participant is in the waiting room. */
   isWaiting = false;
-  /** The guests in the waiting room, which only moderators learn. @type {{nickname: string, name: string}[]} */
+  /** The guests in the waiting room, which only moderators learn. @type {WaitingGuest[]} */
   waiting = [];
-  /** The bridge's proof that this participant has entered, which the server exchanges for a new ticket. */
-  receipt = '';
+  /** What the bridge offers beyond the protocol of earlier releases. @type {string[]} */
+  features = [];
   health = assess(true, undefined, []);
   #announcement;
   #report = new QualityReport();
@@ -62,13 +58,13 @@ export class Call extends EventTarget {
   #ticks = 0;
   #listeners = new AbortController();
   #timer = 0;
-  /** Counts the completed joins, so that late answers from an earlier stay are ignored. */
-  #joinCount = 0;
-  #isJoined = false;
+  #membership;
+  #reduction = new VideoReduction(navigator.hardwareConcurrency || 2);
   #connected = true;
-  #recovering = false;
-  /** The join in flight, with the participants announced so far. @type {{named: Set<string>, finish: (failure?: Error) => void} | null} */
-  #joining = null;
+  /** The participants that the bridge has announced since the latest join presence. @type {Set<string> | null} */
+  #named = null;
+  /** Completes {@link enter}. @type {(value?: undefined) => void} */
+  #entered = () => undefined;
   /** Since when media has been expected, as long as neither a participant nor a media server has ever been reached. */
   #unreachedSince = 0;
   #reached = false;
@@ -84,7 +80,19 @@ export class Call extends EventTarget {
     super();
     const {signal} = this.#listeners;
     this.client = client;
-    this.admission = admission;
+    this.#membership = new Membership(admission, client.roundTrip, {
+      requestTicket: (ticket) => requestTicket(client, {ticket}),
+      refreshRelays: () => this.#refreshRelays(),
+      sendJoin: (again) => this.#sendJoin(again),
+      ping: () => client.sendIq('get', this.admission.call, xml('ping', PING)),
+      checkConnection: () => client.check(),
+      hasMedia: () => [...this.people.keys()].some((jid) => this.#hasMedia(jid)),
+      renewed: () => this.#readdressPeople(),
+      interrupted: () => this.#changed(),
+      ended: (failure) => {
+        this.dispatchEvent(new CustomEvent('ended', {detail: failure}));
+        this.#entered();
+      }});
     this.name = name;
     this.own = own;
     this.#announcement = Object.assign(new Announcement(name, own), {hand});
@@ -110,6 +118,18 @@ export class Call extends EventTarget {
     }, {signal});
   }
 
+  get admission() {
+    return this.#membership.admission;
+  }
+
+  get receipt() {
+    return this.#membership.receipt;
+  }
+
+  get #isJoined() {
+    return this.#membership.isJoined;
+  }
+
   /** Whether the packaged bridge hosts the call. A third-party bridge has no tickets, chat or moderation. */
   get isSpace() {
     return Boolean(this.admission.ticket);
@@ -133,106 +153,37 @@ export class Call extends EventTarget {
     return `${this.admission.call}/${this.admission.nickname}`;
   }
 
-  /** Joins the call. Rejects with a {@link JoinError}. */
+  /** Joins the call. Resolves when the participant is in the call or waits, or when the call has ended for it. */
   async enter() {
-    await this.#recover(ENTER_LIMIT_MILLIS, true);
-    if (this.#listeners.signal.aborted) return;
+    await new Promise((resolve) => {
+      this.#entered = resolve;
+      this.#membership.start();
+    });
+    if (!this.#membership.stays || this.#listeners.signal.aborted) return;
     this.#timer = setInterval(() => this.#tick(), PING_MILLIS);
     checkRelays(this.network.iceServers ?? []).then((verdict) => {
       if (verdict && !this.#reached) this.#end(new JoinError(verdict.cause, verdict.code));
     });
   }
 
-  /** Discards the media connections and joins again, on whichever bridge hosts the call now. This is the one recovery operation. */
+  /** Joins again with new media connections, on whichever bridge hosts the call now. */
   rejoin() {
-    this.#isJoined = false;
-    this.#changed();
-    this.#rejoinIfMoved();
+    this.#membership.rejoin();
   }
 
-  /** Asks the server where the call is, and rejoins if this participant is not in the call there. */
-  #rejoinIfMoved() {
-    if (!this.#recovering) this.#recover(REJOIN_LIMIT_MILLIS, false).catch((failure) => this.#end(failure));
-  }
-
-  /**
-   * @param {number} limitMillis
-   * @param {boolean} hasTicket whether the admission is still unused
-   */
-  async #recover(limitMillis, hasTicket) {
-    const deadline = performance.now() + limitMillis;
-    this.#recovering = true;
-    try {
-      for (let fresh = hasTicket; !this.#listeners.signal.aborted; fresh = false) {
-        try {
-          if (!fresh && !await this.#renew()) return;
-          await this.#refreshRelays();
-          await this.#join(!fresh);
-          if (this.#isJoined) return;
-        } catch (failure) {
-          if (failure instanceof JoinError) throw failure;
-          if (failure instanceof XmppError && PERMANENT_ERRORS.includes(failure.condition)) throw new JoinError(REFUSALS[failure.condition]);
-          // Media between participants may still flow, so the page keeps trying for as long as it does.
-          if (performance.now() > deadline && ![...this.people.keys()].some((jid) => this.#hasMedia(jid))) {
-            throw new JoinError(hasTicket ? 'bridge' : 'service');
-          }
-          await new Promise((resolve) => setTimeout(resolve, RETRY_MILLIS));
-        }
-      }
-    } finally {
-      this.#recovering = false;
-    }
-  }
-
-  /** Obtains a new ticket. Returns false if it is not needed, because the bridge was only slow. */
-  async #renew() {
-    if (!this.isSpace) return true;
-    const next = await requestTicket(this.client, {ticket: this.receipt || this.admission.ticket}).catch((failure) => {
-      const condition = failure instanceof XmppError ? failure.condition : '';
-      if (condition === 'not-authorized') throw new JoinError(this.receipt ? 'revoked' : 'bridge');
-      throw condition === 'resource-constraint' && !this.receipt ? new JoinError('full') : failure;
-    });
-    if (this.#isJoined && next.instance === this.admission.instance) return false;
-    this.#isJoined = false;
-    // A call that has moved has another JID. Its participants keep their nicknames, and so their tiles.
+  /** A call that has moved has another JID. Its participants keep their nicknames, and so their tiles. */
+  #readdressPeople() {
     const people = [...this.people];
     this.people.clear();
-    for (const [jid, person] of people) this.people.set(`${next.call}/${nicknameOf(jid)}`, person);
-    this.admission = next;
-    return true;
+    for (const [jid, person] of people) this.people.set(`${this.admission.call}/${nicknameOf(jid)}`, person);
   }
 
-  /** Returns whether the server names another bridge than the one that the ticket is for. */
-  async #hasMoved() {
-    const next = this.isSpace ? await requestTicket(this.client, {ticket: this.receipt || this.admission.ticket}).catch(() => null) : null;
-    return next !== null && next.instance !== this.admission.instance;
-  }
-
-  /**
-   * Sends the join presence and waits for the bridge's answer.
-   * @param {boolean} again
-   * @returns {Promise<void>}
-   */
-  #join(again) {
+  /** @param {boolean} again */
+  #sendJoin(again) {
     // A third-party bridge lists the participants only to a new occupant.
     if (again && !this.isSpace) this.#sendUnavailable();
-    return new Promise((resolve, reject) => {
-      const timeout = setTimeout(() => finish(new Error('the call bridge did not answer')), JOIN_TIMEOUT_MILLIS);
-      // A bridge that is cut off never answers, and the server moves the call sooner than the join times out.
-      const watch = setInterval(async () => {
-        if (await this.#hasMoved() && this.#joining?.finish === finish) finish(new Error('the call has moved'));
-      }, MOVE_CHECK_MILLIS);
-      /** @param {Error} [failure] */
-      const finish = (failure) => {
-        clearTimeout(timeout);
-        clearInterval(watch);
-        this.#joining = null;
-        if (failure) reject(failure);
-        else resolve();
-      };
-      this.#joining = {named: new Set(), finish};
-      this.client.send(this.#announcement.presence(this.#ownJid, this.admission.ticket));
-    });
+    this.#named = new Set();
+    this.client.send(this.#announcement.presence(this.#ownJid, this.admission.ticket));
   }
 
   /**
@@ -240,63 +191,70 @@ export class Call extends EventTarget {
    * @param {Element | undefined} joined absent on a third-party bridge
    */
   #completeJoin(joined) {
-    const named = this.#joining?.named;
+    const named = this.#named;
+    this.#named = null;
     for (const [jid, person] of this.people) {
       if (named && !named.has(jid)) Object.assign(person, {here: false, keepUntil: performance.now() + REJOIN_GRACE_MILLIS});
     }
     if (this.media) this.#report.reconnects++;
     else this.#foundOthers = this.people.size > 0;
-    this.#joinCount++;
-    this.#isJoined = true;
+    this.#membership.accepted(joined?.getAttribute('receipt') ?? '');
     this.isWaiting = false;
     this.waiting = [];
-    this.receipt = joined?.getAttribute('receipt') ?? '';
+    this.features = joined?.getAttribute('features')?.split(' ') ?? [];
     this.locked = joined?.getAttribute('locked') === 'true';
     this.hasWaitingRoom = joined?.getAttribute('waiting-room') === 'true';
     this.#announcement.isExtended = joined?.hasAttribute('waiting-room') ?? false;
     this.#mode = joined?.getAttribute('mode') ?? 'mesh';
     const createMedia = MEDIA_MODES[this.#mode];
-    if (!createMedia) return this.#fail(new JoinError('bridge'));
-    const {client, people, network} = this, joinCount = this.#joinCount;
+    if (!createMedia) return this.#end(new JoinError('bridge'));
+    const {client, people, network} = this, {stays} = this.#membership;
     this.media?.close();
     this.media = null;
     if (joined?.getAttribute('muted') === 'true' && this.own.isOn('audio')) this.#mute();
     this.media = createMedia({client, people, network, callJid: this.admission.call, ownJid: this.#ownJid,
       session: joined?.parentElement?.getAttribute('session') ?? '', sources: this.#announcement.sources, track: (source) => this.#announcement.track(source),
-      refresh: () => this.#refreshRelays(), changed: () => this.#changed(), measured: (measurement) => this.#report.add(measurement),
+      canReplace: this.features.includes('replacement'), reduction: () => this.#reduction.steps,
+      refresh: () => this.#refreshRelays(), changed: () => this.#changed(), replaced: () => { this.#report.reconnects++; },
+      measured: (measurement) => {
+        this.#report.add(measurement);
+        this.#reduction.add(measurement);
+      },
       failed: () => {
         this.#report.failures++;
         this.#sendReport();
         this.#changed();
       },
-      rejoin: () => joinCount === this.#joinCount && this.rejoin()});
-    this.#joining?.finish();
+      rejoin: () => stays === this.#membership.stays && this.rejoin()});
+    this.#entered();
     this.chat.resend();
   }
 
   /** @param {Element} waiting the bridge's answer to a guest whom a moderator has yet to admit */
   #wait(waiting) {
-    this.#isJoined = this.isWaiting = true;
-    this.receipt = waiting.getAttribute('receipt') ?? '';
+    this.#membership.accepted(waiting.getAttribute('receipt') ?? '');
+    this.isWaiting = true;
     this.media?.close();
     this.media = null;
     this.people.clear();
-    this.#joining?.finish();
+    this.#entered();
   }
 
   /**
    * Leaves the call, and closes the client.
    * @param {boolean} final whether the admission ends too. Otherwise a reloaded page can use it.
+   * @param {string} [successor] the nickname of the participant to whom the last moderator hands over
    */
-  leave(final) {
+  leave(final, successor) {
     if (this.#listeners.signal.aborted) return;
     this.#listeners.abort();
     clearInterval(this.#timer);
     this.#sendReport();
-    this.#isJoined = false;
+    this.#membership.end();
+    this.#entered();
     this.media?.close();
     this.people.clear();
-    this.#sendUnavailable(final ? xml('leave', CALLS) : '');
+    this.#sendUnavailable(final ? xml('leave', CALLS, {successor: successor || null}) : '');
     this.client.close();
   }
 
@@ -306,7 +264,8 @@ export class Call extends EventTarget {
    * @param {string} [nickname] the participant or the waiting guest concerned
    */
   moderate(action, nickname) {
-    return this.client.sendIq('set', this.admission.call, xml('moderate', CALLS, {action, nickname}));
+    const guests = action === 'admit-all' ? this.waiting.map((guest) => xml('guest', CALLS, {nickname: guest.nickname})) : [];
+    return this.client.sendIq('set', this.admission.call, xml('moderate', CALLS, {action, nickname}, ...guests));
   }
 
   /** @param {Element | string} [content] */
@@ -325,6 +284,7 @@ export class Call extends EventTarget {
 
   #tick() {
     if (this.isSpace && this.#isJoined && !this.isWaiting) this.#announcement.verify(this.self);
+    this.#adaptVideo();
     this.#changed();
     if (++this.#ticks % (REPORT_MILLIS / PING_MILLIS) === 0) {
       this.#sendReport();
@@ -336,15 +296,16 @@ export class Call extends EventTarget {
     if (this.#unreachedSince && performance.now() - this.#unreachedSince > MEDIA_TIMEOUT_MILLIS) {
       this.#end(new JoinError(this.network.iceServers?.length ? 'media' : 'network'));
     }
-    if (!this.isSpace || !this.#isJoined || !this.#connected) return;
-    const joinCount = this.#joinCount;
-    const late = setTimeout(() => {
-      this.client.check();
-      if (joinCount === this.#joinCount) this.#rejoinIfMoved();
-    }, PING_TIMEOUT_MILLIS);
-    this.client.sendIq('get', this.admission.call, xml('ping', PING)).then(() => clearTimeout(late), (failure) => {
-      if (joinCount === this.#joinCount && this.#isJoined && failure instanceof XmppError && NOT_JOINED_ERRORS.includes(failure.condition)) this.rejoin();
-    });
+    if (this.#connected) this.#membership.ping();
+  }
+
+  #adaptVideo() {
+    const before = this.#reduction.steps;
+    this.#reduction.update();
+    if (this.#reduction.steps === before) return;
+    this.#announcement.reduction = this.#reduction.steps;
+    this.media?.tracksChanged();
+    if (!before) this.#emit('video-reduced');
   }
 
   /** @param {string} jid */
@@ -390,7 +351,7 @@ export class Call extends EventTarget {
       this.#ownPresence(presence, deliberate);
     } else if (!type) {
       this.people.set(from, readPerson(presence, this.isSpace));
-      this.#joining?.named.add(from);
+      this.#named?.add(from);
       if (this.#isJoined) this.media?.participantChanged(from);
     } else if (deliberate) {
       this.#drop(from);
@@ -413,18 +374,17 @@ export class Call extends EventTarget {
       if (this.isSpace && waiting) this.#wait(waiting);
       else if (this.isSpace ? joined : !this.#isJoined) this.#completeJoin(joined);
     } else if (presence.querySelector('status[code="307"]')) {
-      this.#fail(new JoinError(['refused', 'revoked', 'replaced'].find((name) => presence.getElementsByTagNameNS(CALLS, name).length) ?? 'removed'));
+      this.#end(new JoinError(['refused', 'revoked', 'replaced'].find((name) => presence.getElementsByTagNameNS(CALLS, name).length) ?? 'removed'));
     } else if (type === 'unavailable') {
       if (this.#isJoined && deliberate && !this.isSpace) this.#end(new JoinError('bridge'));
-      else if (this.#isJoined) this.rejoin();
+      else this.rejoin();
     } else if (!this.isSpace && condition === 'registration-required') {
-      this.#fail(new JoinError('bridge'));
-    } else if (this.#joining) {
-      const full = condition === 'resource-constraint' && !this.receipt;
-      this.#joining.finish(full ? new JoinError('full') : new XmppError(condition));
+      this.#end(new JoinError('bridge'));
+    } else if (this.#membership.isJoining) {
+      this.#membership.refused(condition);
     } else if (condition === 'policy-violation') {
       setTimeout(() => this.#announcement.refused(), PING_MILLIS);
-    } else if (this.#isJoined) {
+    } else {
       this.rejoin();
     }
   }
@@ -443,7 +403,8 @@ export class Call extends EventTarget {
     } else if (name === 'waiting-room') {
       this.hasWaitingRoom = notice.getAttribute('value') === 'true';
     } else if (name === 'waiting') {
-      this.waiting = [...notice.children].map((guest) => ({nickname: guest.getAttribute('nickname') ?? '', name: guest.getAttribute('name') ?? ''}));
+      this.waiting = [...notice.children].map((guest) => ({nickname: guest.getAttribute('nickname') ?? '', name: guest.getAttribute('name') ?? '',
+        ...readIdentity(guest)}));
     } else if (name === 'muted') {
       this.#mute();
     } else if (name === 'hand-lowered') {
@@ -476,15 +437,9 @@ export class Call extends EventTarget {
     this.#changed();
   }
 
-  /** @param {JoinError} failure ends the join in flight, or else the call */
-  #fail(failure) {
-    if (this.#joining) this.#joining.finish(failure);
-    else this.#end(failure);
-  }
-
-  /** @param {unknown} failure */
+  /** @param {JoinError} failure */
   #end(failure) {
-    if (!this.#listeners.signal.aborted) this.dispatchEvent(new CustomEvent('ended', {detail: failure}));
+    this.#membership.end(failure);
   }
 
   /** @param {string} type */

@@ -28,6 +28,7 @@ export class ChatView {
         this.#input.focus();
       }}, this.#input, el('button', {class: 'round', 'aria-label': t('join.chat.send'), title: t('join.chat.send')}, icon('send'))));
     chat.addEventListener('message', (event) => this.#show(/** @type {CustomEvent} */ (event).detail), {signal});
+    for (const message of chat.messages.values()) this.#show(message);
   }
 
   focus() {
@@ -36,14 +37,15 @@ export class ChatView {
   }
 
   /** @param {import('./chat.js').ChatMessage} message */
-  #show({key, name, text, time, own, state}) {
+  #show({key, name, isGuest, text, time, own, state}) {
     const atEnd = this.#log.scrollHeight - this.#log.scrollTop - this.#log.clientHeight < 40;
     let item = this.#items.get(key);
     if (!item) {
       item = this.#list.appendChild(el('li', {}));
       this.#items.set(key, item);
       fill(item, el('span', {class: 'sender'}, el('bdi', {class: 'cut'}, own ? t('join.you') : name),
-        el('time', {}, time.toLocaleTimeString(document.documentElement.lang, {timeStyle: 'short'}))),
+        isGuest && el('span', {class: 'guest'}, t('join.guest')),
+        el('time', {}, new Date(time).toLocaleTimeString(document.documentElement.lang, {timeStyle: 'short'}))),
       el('p', {dir: 'auto'}, ...splitLinks(text).map((part) =>
         (part.url ? el('a', {href: part.url, target: '_blank', rel: 'noopener noreferrer', dir: 'ltr'}, part.text) : part.text))));
     }

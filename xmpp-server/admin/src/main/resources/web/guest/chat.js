@@ -1,4 +1,5 @@
 // The text chat of a call. The bridge stores no messages, so a participant sees those that were sent during its stay.
+// The tab keeps them across a reload.
 import {CLIENT, xml} from './xmpp.js';
 
 export const MAX_MESSAGE_CHARS = 2000;
@@ -9,7 +10,8 @@ const MAX_MESSAGES = 500;
  * @property {string} key the sender's nickname and the message ID, by which a duplicate is recognized
  * @property {string} name the sender's name
  * @property {string} text
- * @property {Date} time
+ * @property {boolean} [isGuest] whether the sender is a guest, whose name nobody has verified
+ * @property {number} time in milliseconds since the epoch
  * @property {boolean} own
  * @property {'sending' | 'delivered' | 'refused'} state
  */
@@ -33,9 +35,14 @@ export class Chat extends EventTarget {
     if (!sanitized) return;
     const key = `${this.#call.admission.nickname}/${crypto.randomUUID()}`;
     /** @type {ChatMessage} */
-    const message = {key, name: this.#call.name, text: sanitized, time: new Date(), own: true, state: 'sending'};
+    const message = {key, name: this.#call.name, text: sanitized, time: Date.now(), own: true, state: 'sending'};
     this.#store(message);
     this.#transmit(message);
+  }
+
+  /** @param {ChatMessage[]} messages those from before a reload */
+  restore(messages) {
+    for (const message of messages) this.#store(message);
   }
 
   /** Sends the messages again that the bridge has not confirmed. */
@@ -62,7 +69,8 @@ export class Chat extends EventTarget {
       if (known.state !== 'delivered') this.#store({...known, state: 'delivered'});
     } else {
       const text = stanza.getElementsByTagNameNS(CLIENT, 'body')[0]?.textContent ?? '';
-      this.#store({key, name: this.#call.people.get(from)?.name ?? '?', text, time: new Date(), own: false, state: 'delivered'});
+      const sender = this.#call.people.get(from);
+      this.#store({key, name: sender?.name ?? '?', isGuest: sender?.identity === 'guest', text, time: Date.now(), own: false, state: 'delivered'});
     }
   }
 

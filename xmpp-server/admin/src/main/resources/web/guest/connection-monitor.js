@@ -10,6 +10,8 @@ const SAMPLE_MILLIS = 250, SAMPLES_PER_MEASUREMENT = 4;
  * @property {number | null} rttMillis
  * @property {string} transport `direct`, `relay-udp`, `relay-tcp`, `relay-tls` or `none`
  * @property {string} relay the host and port of the TURN server in use
+ * @property {number} codecMillis the time that video codecs in software have taken
+ * @property {boolean} isCpuLimited whether the browser has reduced the video that it sends because of the processor
  */
 
 /**
@@ -78,8 +80,14 @@ export class ConnectionMonitor {
     const increase = (report, counter) => Math.max(0, (report?.[counter] ?? 0) - (previous?.get(report?.id)?.[counter] ?? 0));
     /** @type {Map<string, Packets>} */
     const inbound = new Map();
+    /** The layers of one source are encoded together, so their times overlap. @type {Map<string, number>} */
+    const codecSeconds = new Map();
     let sent = 0, missed = 0;
     for (const report of reports) {
+      if (report.kind === 'video' && !report.powerEfficientEncoder && !report.powerEfficientDecoder) {
+        const codec = `${report.type} ${report.mid}`;
+        codecSeconds.set(codec, Math.max(codecSeconds.get(codec) ?? 0, increase(report, 'totalEncodeTime') + increase(report, 'totalDecodeTime')));
+      }
       if (report.type === 'inbound-rtp') {
         inbound.set(report.mid, totalOf([inbound.get(report.mid), {received: increase(report, 'packetsReceived'), lost: increase(report, 'packetsLost')}]));
       } else if (report.type === 'remote-inbound-rtp') {
@@ -96,6 +104,8 @@ export class ConnectionMonitor {
       rttMillis: pair?.currentRoundTripTime === undefined ? null : pair.currentRoundTripTime * 1000,
       transport: !local ? 'none' : relayProtocol ? `relay-${relayProtocol}` : 'direct',
       relay: (relayProtocol && /^turns?:([^?]+)/.exec(local.url ?? '')?.[1]) || '',
+      codecMillis: 1000 * [...codecSeconds.values()].reduce((sum, seconds) => sum + seconds, 0),
+      isCpuLimited: reports.some(({qualityLimitationReason}) => qualityLimitationReason === 'cpu'),
     };
   }
 }

@@ -1,5 +1,6 @@
 // The camera, microphone and screen controls, used before and during a call.
-import {playTestSound} from './speakers.js';
+import {isHandheld} from './handheld.js';
+import {playNotes} from './speakers.js';
 import {el, fill, fillIfChanged, svg} from '../shared/dom.js';
 import {toast} from '../shared/components.js';
 import {t} from '../shared/i18n.js';
@@ -8,6 +9,9 @@ import {t} from '../shared/i18n.js';
  * @typedef {import('./local-media.js').LocalMedia} LocalMedia
  * @typedef {import('./local-media.js').Kind} Kind
  */
+
+/** The pitches of the test sound in hertz. */
+const TEST_NOTES = [523, 659, 784];
 
 const ICONS = /** @type {Record<string, string>} */ ({
   audio: 'M9 6a3 3 0 0 1 6 0v5a3 3 0 0 1-6 0zM5.5 11.5a6.5 6.5 0 0 0 13 0M12 18v3M8.5 21h7',
@@ -26,6 +30,9 @@ const ICONS = /** @type {Record<string, string>} */ ({
   invite: 'M13 8a3.5 3.5 0 1 1-7 0 3.5 3.5 0 0 1 7 0M3 20a6.5 6.5 0 0 1 13 0M19 8v6M16 11h6',
   pin: 'M9 3.5h6M10 3.5V9l-3.5 5h11L14 9V3.5M12 14v7',
   'full-screen': 'M4 9V4h5M15 4h5v5M20 15v5h-5M9 20H4v-5',
+  flip: 'M4 11a8 8 0 0 1 14.5-3.7M19 3v4.5h-4.5M20 13a8 8 0 0 1-14.5 3.7M5 21v-4.5h4.5',
+  more: 'M5 11.5v1M12 11.5v1M19 11.5v1',
+  verified: 'M12 3l7.5 3v5.5c0 4.5-3 8-7.5 9.5-4.5-1.5-7.5-5-7.5-9.5V6zM8.5 12l2.5 2.5 4.5-5',
   weak: 'M5 20v-4M10 20v-7M17 5v9M17 19v.5',
   leave: 'M10 4H5.5A1.5 1.5 0 0 0 4 5.5v13A1.5 1.5 0 0 0 5.5 20H10M14.5 8l4.5 4-4.5 4M9 12h10'});
 
@@ -87,6 +94,22 @@ export function screenButton(own, signal) {
 }
 
 /**
+ * Creates the button that switches between the cameras of a phone. It is hidden elsewhere.
+ * @param {LocalMedia} own
+ * @param {AbortSignal} signal
+ */
+export function flipButton(own, signal) {
+  const control = el('button', {class: 'round flip', type: 'button', 'aria-label': t('join.flip'), title: t('join.flip'), onclick: () => own.flipCamera()}, icon('flip'));
+  const show = () => {
+    control.hidden = !own.facing || !isHandheld();
+    control.classList.toggle('rear', own.facing === 'environment'); // The style sheet then stops mirroring the preview.
+  };
+  own.addEventListener('change', show, {signal});
+  show();
+  return control;
+}
+
+/**
  * Creates the microphone, camera and speaker selectors, omitting those with only one option, and the test of the speaker.
  * @param {LocalMedia} own
  * @param {AbortSignal} signal
@@ -114,7 +137,7 @@ export function deviceSelectors(own, signal) {
     if (test.ariaDisabled) return;
     test.ariaDisabled = 'true';
     fill(test, t('join.speaker.playing'));
-    await playTestSound(own.intent.speaker).catch(() => toast(t('join.speaker.failed')));
+    await playNotes(TEST_NOTES, own.intent.speaker).catch(() => toast(t('join.speaker.failed')));
     test.ariaDisabled = null;
     fill(test, t('join.speaker.test'));
   }}, t('join.speaker.test'));

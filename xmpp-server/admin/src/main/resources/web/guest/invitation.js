@@ -1,4 +1,4 @@
-// The dialog that invites others to a call: as text, as a QR code and as a calendar file.
+// The dialog that invites others to a call or a space: as text, as a QR code and as a calendar file.
 import {CALLS} from './admission.js';
 import {calendarFile} from './calendar.js';
 import {showDialog} from './controls.js';
@@ -14,16 +14,25 @@ const DURATIONS_MINUTES = [30, 60, 90, 120], HALF_HOUR_MILLIS = 30 * 60_000;
  * @param {import('./call.js').Call} call
  * @param {string} ownLink the link by which this participant has come, on the public name. It serves as the invitation if the bridge provides none.
  */
-export async function showInvitation({client, admission, isExtended}, ownLink) {
-  const answer = isExtended ? await client.sendIq('get', admission.call, xml('invitation', CALLS, {origin: new URL(ownLink).origin})).catch(() => null) : undefined;
-  if (answer === null) return toast(t('join.moderate.failed'));
+export async function inviteToCall({client, admission, isExtended}, ownLink) {
+  const {origin} = new URL(ownLink);
+  const answer = isExtended ? await client.sendIq('get', admission.call, xml('invitation', CALLS, {origin})).catch(() => null) : undefined;
+  if (answer === null) toast(t('join.moderate.failed'));
+  else showInvitation(answer?.getElementsByTagNameNS(CALLS, 'invitation')[0] ?? xml('invitation', CALLS, {name: admission.name, link: ownLink}), origin);
+}
+
+/**
+ * @param {Element} invitation the `<invitation/>` from the bridge or the server
+ * @param {string} origin the public address of the join page
+ */
+export function showInvitation(invitation, origin) {
   if (document.querySelector('dialog[open]')) return;
   /** @param {string} name */
-  const read = (name) => answer?.getElementsByTagNameNS(CALLS, 'invitation')[0]?.getAttribute(name) ?? '';
-  const link = answer ? read('link') : ownLink, id = read('call'), passcode = read('passcode'), name = read('name') || admission.name;
+  const read = (name) => invitation.getAttribute(name) ?? '';
+  const [link, id, passcode, name] = ['link', 'call', 'passcode', 'name'].map(read);
   const done = el('button', {class: 'button'}, t('join.done'));
   if (!link && !id) return showDialog(t('join.invite.title'), el('p', {}, t('join.invite.closed')), done);
-  const page = new URL('/join', link || ownLink).href;
+  const page = new URL('/join', link || origin).href;
   const lines = [t('join.invite.text', {name}), link, ...(id ? ['', t(link ? 'join.invite.or-id' : 'join.invite.by-id'), page, `${t('join.id')}: ${id}`] : []),
     ...(passcode ? [`${t('join.passcode')}: ${passcode}`] : [])];
   const text = lines.join('\n').replace(/\n{3,}/, '\n\n');

@@ -2,10 +2,12 @@
 import {pageHeader, showBackground} from './branding.js';
 import {showJoinForm} from './join-form.js';
 import {LocalMedia} from './local-media.js';
-import {loadIntent, prefer, preferences, saveIntent, stay} from './storage.js';
+import {addressOf, currentLogin, forgetSignIn, keepSignIn, passwordLogin} from './sign-in.js';
+import {chatHistory, loadIntent, prefer, preferences, saveIntent, stay} from './storage.js';
 import {afterPaint, byId, el, fill} from '../shared/dom.js';
 import {copy} from '../shared/components.js';
 import {hasText, t, loadTexts} from '../shared/i18n.js';
+import {loadSsoSession} from '../shared/sso.js';
 
 /**
  * @typedef {import('./join-form.js').JoinFormValues} JoinFormValues
@@ -25,7 +27,7 @@ const TRANSIENT_CAUSES = ['login', 'service', 'bridge', 'too-often'];
 /** The causes that are somebody's decision, so that no help is needed. */
 const ENDINGS = ['removed', 'refused', 'revoked', 'replaced', 'ended'];
 /** The causes that are corrected in the form, or after which a retry would be wrong. */
-const NO_RETRY = ['call', 'link', 'sign-in', 'name', ...ENDINGS];
+const NO_RETRY = ['call', 'link', 'sign-in', 'signed-out', 'name', 'browser', ...ENDINGS];
 
 const own = new LocalMedia(loadIntent());
 /** @type {JoinFormValues} */
@@ -35,7 +37,7 @@ let formValues = {id: callIdOf(location.pathname), secret: query.get('secret') ?
 let call = null;
 
 /** Loads the call modules, which are prefetched while the guest types. */
-const loadCallModules = () => Promise.all([import('./admission.js'), import('./call.js'), import('./call-view.js')]);
+const loadCallModules = () => Promise.all([import('./admission.js'), import('./call.js'), import('./call-view.js'), import('./tab-sound.js')]);
 
 /** @param {string} path */
 function callIdOf(path) {
@@ -64,30 +66,38 @@ async function lookUpMeeting() {
   return answer?.cause === 'call' ? null : answer?.name ?? '';
 }
 
-function showForm() {
-  showJoinForm(page, own, policy, formValues, (formValues.secret && meeting) || '', (values) => {
+/** @param {string} [leftCall] the name of the call that the user has just left */
+function showForm(leftCall) {
+  const hasLeft = leftCall !== undefined;
+  showJoinForm(page, own, policy, formValues, {meeting: leftCall ?? ((formValues.secret && meeting) || ''), sso, hasLeft}, (values) => {
     formValues = values;
     prefer({name: values.name});
     join();
   });
   // The guest can read the page while the browser asks for permission.
-  afterPaint(() => page.querySelector('.before') && own.setPhase('preview'));
-}
-
-/** Returns the login token of this browser, which is empty until the server issues it. */
-function loginToken(secret = '') {
-  const agent = preferences.get().agent ?? crypto.randomUUID();
-  prefer({agent});
-  return {agent, secret};
+  if (!hasLeft) afterPaint(() => page.querySelector('.before') && own.setPhase('preview'));
 }
 
 /**
  * Stores what a reloaded page needs to return to the call.
  * @param {import('./call.js').Call} current
  */
-function saveStay({client, name, receipt, hand}) {
-  const token = client.token?.secret ?? '', password = client.token ? '' : client.password;
-  if (receipt) stay.set({path: location.pathname, name, user: client.user, password, token, others: client.hosts.slice(1), receipt, hand});
+function saveStay({client, name, receipt, hand, chat}) {
+  if (!receipt) return;
+  stay.set({path: location.pathname, name, user: client.user, password: formValues.signIn ? '' : client.password, others: client.hosts.slice(1), receipt, hand});
+  chatHistory.set([...chat.messages.values()]);
+  if (formValues.signIn) keepSignIn();
+}
+
+function forgetStay() {
+  stay.set(null);
+  chatHistory.set([]);
+}
+
+/** Returns the browser's sign-in if it belongs to the user in the form, and otherwise a login with the typed password. */
+function userLogin() {
+  const user = addressOf(formValues.user, policy.domain), current = currentLogin(sso);
+  return current?.user === user ? current : passwordLogin(user, formValues.password);
 }
 
 /** @param {import('./storage.js').Stay} [earlier] the stay that a reload has interrupted */
@@ -97,19 +107,20 @@ async function join(earlier) {
     el('h1', {}, t('join.connecting')), el('p', {}, t('join.connecting.why')))));
   const modules = await loadCallModules().catch(() => null);
   if (!modules) return showFailure('service', '', () => location.reload());
-  const [{admitGuest, admitUser, JoinError, post}, {Call}, {CallView}] = modules;
-  const {id, passcode, secret, name, user, password} = formValues;
+  const [{admitGuest, admitUser, JoinError, post}, {Call}, {CallView}, {TabSound}] = modules;
+  const {id, passcode, secret, name} = formValues, sound = new TabSound(own);
   /** @type {Record<string, string>} */
   const credentials = secret ? {call: id, secret} : {call: id, passcode};
   let caseNumber = '';
   /** @type {import('./call-view.js').CallView | null} */
   let view = null;
-  const leave = () => {
+  /** @param {string} [successor] */
+  const leave = (successor) => {
     view?.close();
-    call?.leave(true);
-    call?.client.revokeToken();
+    call?.leave(true, successor);
     call = null;
-    stay.set(null);
+    sound.release();
+    forgetStay();
   };
   /** @param {unknown} failure */
   const stop = (failure) => {
@@ -119,32 +130,36 @@ async function join(earlier) {
     if (isReturning && TRANSIENT_CAUSES.includes(reason)) {
       call?.leave(false);
       call = null;
+      sound.release();
       return showFailure(reason, '', () => join(earlier));
     }
     leave();
+    if (reason === 'signed-out' && userLogin().token?.secret) forgetSignIn();
     // The earlier admission has ended, and the form leads to a new one.
     if (isReturning && reason !== 'removed') return showForm();
     if (caseNumber && REPORTED_CAUSES.includes(reason)) post('/api/join/trouble', {case: caseNumber, cause: reason, ...(code ? {code: String(code)} : {})});
-    showFailure(reason === 'call' && secret ? 'link' : reason, ENDINGS.includes(reason) ? '' : caseNumber, earlier ? showForm : () => join());
+    showFailure(reason === 'call' && secret ? 'link' : reason, ENDINGS.includes(reason) ? '' : caseNumber, earlier ? () => showForm() : () => join());
   };
   const admit = () => {
-    if (earlier) return admitUser({ticket: earlier.receipt}, {...earlier, token: earlier.password ? undefined : loginToken(earlier.token)});
+    if (earlier) return admitUser({ticket: earlier.receipt}, {...earlier, ...(formValues.signIn && userLogin())});
     if (!formValues.signIn) return admitGuest(credentials, (number) => { caseNumber = number; });
-    return admitUser(credentials, {user: user.includes('@') ? user : `${user}@${policy.domain}`, password, others: policy.others, token: loginToken()});
+    return admitUser(credentials, {...userLogin(), others: policy.others});
   };
   try {
     const {client, admission} = await admit();
+    await sound.claim(admission.call);
     const newCall = new Call(client, admission, {name, own, hand: earlier?.hand ?? false, policy: transportPolicy});
     call = newCall;
+    if (earlier) newCall.chat.restore(chatHistory.get());
     newCall.addEventListener('ended', (event) => stop(/** @type {CustomEvent} */ (event).detail));
     await newCall.enter();
     if (call !== newCall) return;
     saveStay(newCall);
     const link = `${policy.origin ?? location.origin}/join/${encodeURIComponent(id)}${secret ? `?secret=${encodeURIComponent(secret)}` : ''}`;
-    view = new CallView(page, newCall, {link, leave: () => {
-      leave();
-      own.setPhase('preview');
-      showForm();
+    view = new CallView(page, newCall, {link, sound, leave: (successor) => {
+      leave(successor);
+      own.setPhase('idle');
+      showForm(admission.name);
     }});
   } catch (failure) {
     stop(failure);
@@ -165,7 +180,7 @@ function showFailure(cause, number, again) {
   fill(page, pageHeader(policy), el('main', {class: 'failed'},
     el('div', {role: 'alert'}, title, el('p', {class: 'lead'}, t(`join.not.${reason}.why`))),
     el('div', {class: 'actions'}, retry && el('button', {class: 'button main', type: 'button', onclick: again}, t('join.again')),
-      el('button', {class: retry ? 'button' : 'button main', type: 'button', onclick: showForm}, t('join.back')),
+      reason !== 'browser' && el('button', {class: retry ? 'button' : 'button main', type: 'button', onclick: () => showForm()}, t('join.back')),
       checkLink),
     number && el('div', {class: 'case'}, el('span', {}, t('join.case'), ' ', el('b', {class: 'mono'}, el('bdi', {}, number))),
       el('button', {class: 'button little', type: 'button', onclick: () => copy(number)}, t('copy')))));
@@ -192,20 +207,23 @@ addEventListener('pagehide', () => {
 // A page that the browser restores from its cache starts again with the form, and never returns to its call by itself.
 addEventListener('pageshow', ({persisted}) => {
   if (!persisted) return;
-  stay.set(null);
+  forgetStay();
   location.reload();
 });
 
 const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType('navigation'));
 const interrupted = navigation?.type === 'reload' && stay.get()?.path === location.pathname ? stay.get() : null;
-const [policy, meeting] = await Promise.all([loadPolicy(), lookUpMeeting(), loadTexts('/guest')]);
+const [policy, meeting, sso] = await Promise.all([loadPolicy(), lookUpMeeting(), loadSsoSession(), loadTexts('/guest')]);
 showBackground(policy);
-if (interrupted) {
+if (typeof RTCPeerConnection === 'undefined' || !isSecureContext) {
+  showFailure('browser', '', () => undefined);
+} else if (interrupted) {
   Object.assign(formValues, {name: interrupted.name}, !interrupted.password && {signIn: true, user: interrupted.user});
   join(interrupted);
 } else {
-  stay.set(null);
-  if (meeting === null && !formValues.signIn) showFailure('link', '', showForm);
+  forgetStay();
+  formValues.signIn ||= policy.signIn && Boolean(currentLogin(sso));
+  if (meeting === null && !formValues.signIn) showFailure('link', '', () => undefined);
   else showForm();
   afterPaint(loadCallModules);
 }

@@ -40,6 +40,8 @@ export class LocalMedia extends EventTarget {
   #requests = {audio: null, video: null, screen: null};
   /** @type {MediaStream | null} */
   #screen = null;
+  /** Which camera of a phone is opened unless a device has been chosen. */
+  #facing = 'user';
 
   /** @param {Intent} intent */
   constructor(intent) {
@@ -50,6 +52,10 @@ export class LocalMedia extends EventTarget {
       for (const kind of KINDS) if (this.problems[kind] === 'missing') this.problems[kind] = '';
       this.#reconcile();
     });
+  }
+
+  get isIdle() {
+    return this.#phase === 'idle';
   }
 
   /** @param {Phase} phase */
@@ -101,6 +107,25 @@ export class LocalMedia extends EventTarget {
     this.#reconcile();
   }
 
+  /** The side to which the open camera points: `user`, `environment`, or undefined if it does not say. */
+  get facing() {
+    return this.#tracks.video?.getSettings().facingMode;
+  }
+
+  /** Switches between the front and the rear camera of a phone. */
+  flipCamera() {
+    this.#facing = (this.facing ?? this.#facing) === 'environment' ? 'user' : 'environment';
+    this.choose('video', '');
+  }
+
+  /**
+   * Returns whether the system has taken a device away for the moment, as during a telephone call.
+   * @param {Kind} kind
+   */
+  isInterrupted(kind) {
+    return this.isOn(kind) && Boolean(this.#tracks[kind]?.muted);
+  }
+
   /** @param {string} id */
   chooseSpeaker(id) {
     this.intent.speaker = id;
@@ -147,11 +172,13 @@ export class LocalMedia extends EventTarget {
   }
 
   /**
-   * Returns whether a source is captured and not muted.
+   * Returns whether a source is captured, and neither muted nor interrupted.
    * @param {Source} source
    */
   isLive(source) {
-    return Boolean(this.track(source)?.enabled);
+    // A browser also mutes the track of a screen that does not change, which is no interruption.
+    const interrupted = (source === 'microphone' || source === 'camera') && this.isInterrupted(kindOf(source));
+    return Boolean(this.track(source)?.enabled) && !interrupted;
   }
 
   /** Makes the capture match the intent. Whatever must stop does so before this method returns. */
@@ -178,7 +205,7 @@ export class LocalMedia extends EventTarget {
     for (const kind of kinds) {
       const id = chosenDevice && this.intent[kind].id;
       this.#requests[kind] = request;
-      constraints[kind] = {...CONSTRAINTS[kind], ...(id ? {deviceId: {exact: id}} : kind === 'video' && {facingMode: 'user'})};
+      constraints[kind] = {...CONSTRAINTS[kind], ...(id ? {deviceId: {exact: id}} : kind === 'video' && {facingMode: this.#facing})};
     }
     try {
       const stream = await Promise.resolve().then(() => navigator.mediaDevices.getUserMedia(constraints));
@@ -203,6 +230,7 @@ export class LocalMedia extends EventTarget {
     if (this.#requests[kind] !== request) return track.stop();
     this.#requests[kind] = null;
     this.#tracks[kind] = track;
+    for (const type of ['mute', 'unmute']) track.addEventListener(type, () => this.#reconcile());
     track.addEventListener('ended', () => {
       if (this.#tracks[kind] !== track) return;
       // The device was unplugged. Another microphone takes over, but another camera would show a view that nobody chose.

@@ -13,10 +13,13 @@ import {MeshMedia} from './mesh.js';
  * @property {Source[]} sources the sources that the call can carry
  * @property {(source: Source) => MediaStreamTrack | null} track returns the local track to send
  * @property {RTCConfiguration} network the relays and the transport policy
+ * @property {boolean} canReplace whether the bridge accepts new connections beside the current ones
+ * @property {() => number} reduction returns by how many steps this computer reduces video
  * @property {() => Promise<void>} refresh updates the relays in `network`
  * @property {() => void} changed reports that the result of `remote` has changed for some participant
  * @property {(measurement: import('./connection-monitor.js').Measurement) => void} measured reports the statistics of a connection
  * @property {() => void} failed reports the failure of a connection
+ * @property {() => void} replaced reports that new connections have taken over
  * @property {() => void} rejoin discards the module with all its connections, and joins again with a new one
  */
 /**
@@ -33,7 +36,7 @@ import {MeshMedia} from './mesh.js';
  * @property {(jid: string) => void} participantChanged a participant has joined, has rejoined or has changed its state
  * @property {(jid: string) => void} participantLeft
  * @property {(jid: string, source: Source, pixels: number) => void} [displayed] reports the height at which a video is shown; 0 if it is hidden
- * @property {() => void} tracksChanged the result of `track` may have changed
+ * @property {() => void} tracksChanged the result of `track` or `reduction` may have changed
  * @property {() => void} resumed the XMPP session has moved to another node, so a relay may have failed too
  * @property {(iq: Element) => boolean} handleRequest answers a request from the call or a participant; false if it is unknown
  * @property {() => void} close

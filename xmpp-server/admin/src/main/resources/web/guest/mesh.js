@@ -37,6 +37,7 @@ export class MeshMedia {
   participantChanged(jid) {
     // A participant who has rejoined has discarded its session, and initiates a new one.
     if (this.#sessions.get(jid)?.stay !== this.#context.people.get(jid)?.session) this.participantLeft(jid);
+    else this.remote(jid)?.update(this.#sessions.size); // The participant may ask for smaller video.
   }
 
   /** @param {string} jid */

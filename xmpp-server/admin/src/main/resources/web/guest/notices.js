@@ -14,10 +14,11 @@ const ANNOUNCEMENT_MILLIS = 15_000;
 /**
  * Returns the live region.
  * @param {import('./call.js').Call} call
+ * @param {import('./alerts.js').Alerts} alerts
  * @param {() => boolean} isChatOpen the open chat announces its messages itself
  * @param {AbortSignal} signal
  */
-export function showNotices(call, isChatOpen, signal) {
+export function showNotices(call, alerts, isChatOpen, signal) {
   const region = el('div', {class: 'unseen', 'aria-live': 'polite'});
   /** @param {string} words */
   const announce = (words) => {
@@ -34,19 +35,28 @@ export function showNotices(call, isChatOpen, signal) {
       const earlier = before.people.get(nickname);
       if (!earlier) announce(t('join.joined', {name}));
       if (sharesScreen && !earlier?.sharesScreen) announce(t('join.screen.started', {name}));
-      if (hand && earlier && !earlier.hand) toast(t('join.hand.of', {name}));
+      if (hand && earlier && !earlier.hand) {
+        toast(t('join.hand.of', {name}));
+        alerts.hand(t('join.hand.of', {name}));
+      }
     }
-    for (const {nickname, name} of now.waiting) if (!before.waiting.some((guest) => guest.nickname === nickname)) announce(t('join.waiting.one', {name}));
+    for (const {name} of now.waiting.filter(({nickname}) => !before.waiting.some((guest) => guest.nickname === nickname))) {
+      announce(t('join.waiting.one', {name}));
+      alerts.knock();
+    }
     if (before.isWaiting && !now.isWaiting) toast(t('join.admitted'));
     if (now.moderator !== before.moderator) toast(t(now.moderator ? 'join.promoted' : 'join.demoted'));
     before = now;
   }, {signal});
   call.chat.addEventListener('message', (event) => {
     const {name, text, own} = /** @type {CustomEvent<import('./chat.js').ChatMessage>} */ (event).detail;
-    if (!own && !isChatOpen()) announce(t('join.chat.from', {name, text}));
+    if (own) return;
+    alerts.message(t('join.chat.new', {name}), isChatOpen());
+    if (!isChatOpen()) announce(t('join.chat.from', {name, text}));
   }, {signal});
   call.addEventListener('muted', () => toast(t('join.muted-by-moderator')), {signal});
   call.addEventListener('hand-lowered', () => toast(t('join.hand.lowered')), {signal});
+  call.addEventListener('video-reduced', () => toast(t('join.video-reduced')), {signal});
   call.own.addEventListener('problem', (event) => {
     const problem = problemOf(call.own, /** @type {CustomEvent} */ (event).detail);
     if (problem) toast(t('join.device.problem', problem));

@@ -3,7 +3,9 @@ import {ConnectionMonitor, totalOf} from './connection-monitor.js';
 import {candidate, candidates, JINGLE, applyIceRestart, isIceRestart, toJingle, toSdp, transports} from './jingle.js';
 import {kindOf, SOURCES} from './local-media.js';
 import {QualityRating} from './quality.js';
+import {RoundTrip} from './round-trip.js';
 import {addSource, setEncoding, updateSenders} from './senders.js';
+import {FRAME_RATES} from './video-reduction.js';
 import {xml} from './xmpp.js';
 
 /** The total outgoing video bitrate in bits per second, which most uplinks can carry. */
@@ -13,11 +15,11 @@ const STALL_MILLIS = 500;
 /** A peer whose audio has ended this long before the silence has no microphone, and may have nothing to send. */
 const NO_MICROPHONE_MILLIS = 3_000;
 /** The time that an ICE restart gets to succeed. It grows with each attempt, and after the last one the session has failed. */
-const RESTART_MILLIS = [3_000, 4_000, 6_000];
+const RESTART_MILLIS = [3_000, 4_000, 6_000], RESTART_ROUND_TRIPS = 6;
 /** The interval at which an unanswered ICE restart is sent again. */
 const RETRY_MILLIS = 750;
 /** A session that is not established within this time has failed. Browsers would wait much longer. */
-const CONNECT_LIMIT_MILLIS = 15_000;
+const CONNECT_LIMIT_MILLIS = 15_000, CONNECT_ROUND_TRIPS = 14;
 
 /** Implements `RemoteMedia`. Emits `change`, and `failed` once when the session cannot continue. */
 export class Peer extends EventTarget {
@@ -29,6 +31,8 @@ export class Peer extends EventTarget {
   hasEnded = false;
   #monitor = new ConnectionMonitor();
   #rating = new QualityRating();
+  /** The path to the peer, which includes the peer's line. That to the server stands in until it has been measured. */
+  #roundTrip = new RoundTrip();
   #queue = Promise.resolve();
   /** The changes of the senders. They do not wait in the other queue, which is blocked while the server is unreachable. */
   #senderQueue = Promise.resolve();
@@ -67,12 +71,17 @@ export class Peer extends EventTarget {
     this.connection.addEventListener('connectionstatechange', () => this.#watch());
     this.#monitor.run(this.connection, {sampled: () => this.#watch(), measured: (measurement) => {
       this.#rating.add(totalOf(measurement.inbound.values()), measurement.outboundLoss, measurement.rttMillis);
+      if (measurement.rttMillis) this.#roundTrip.add(measurement.rttMillis);
       context.measured(measurement);
     }});
   }
 
   get quality() {
     return this.#rating.value;
+  }
+
+  get #path() {
+    return this.#roundTrip.millis ? this.#roundTrip : this.context.client.roundTrip;
   }
 
   /** Initiates the session. */
@@ -139,8 +148,10 @@ export class Peer extends EventTarget {
         if (needsKeyFrame) await setEncoding(sender, {active: false});
         // A shared screen must stay legible, so it keeps its size and gets most of the bitrate.
         const isScreen = sender.track?.contentHint === 'detail', share = videos.length < 2 ? 1 : isScreen ? 0.75 : 0.25;
-        await setEncoding(sender, {active: true, maxBitrate: Math.round((UPLINK_BITS_PER_SECOND * share) / peerCount),
-          scaleResolutionDownBy: !isScreen && (peerCount > 2 || videos.length > 1) ? 2 : 1});
+        // The slower of the two computers sets the size, because one encodes what the other decodes.
+        const steps = isScreen ? 0 : Math.max(this.context.reduction(), this.context.people.get(this.jid)?.reduction ?? 0);
+        await setEncoding(sender, {active: true, maxFramerate: FRAME_RATES[steps], maxBitrate: Math.round((UPLINK_BITS_PER_SECOND * share) / peerCount),
+          scaleResolutionDownBy: 2 ** steps * (!isScreen && (peerCount > 2 || videos.length > 1) ? 2 : 1)});
       }
     }).catch(() => undefined); // The connection is closing.
   }
@@ -153,7 +164,7 @@ export class Peer extends EventTarget {
   #watch() {
     if (this.hasEnded) return;
     const {silentMillis, audioSilentMillis} = this.#monitor;
-    const isStalled = silentMillis >= STALL_MILLIS && audioSilentMillis - silentMillis < NO_MICROPHONE_MILLIS;
+    const isStalled = silentMillis >= this.#path.allow(STALL_MILLIS, 1) && audioSilentMillis - silentMillis < NO_MICROPHONE_MILLIS;
     if (this.connection.connectionState === 'connected' && !isStalled) {
       this.#restarts = 0;
       this.#setState('connected');
@@ -161,7 +172,7 @@ export class Peer extends EventTarget {
       this.#needsKeyFrame = true;
       this.#setState('reconnecting');
       this.#restartIce();
-    } else if (performance.now() - this.#createdAt > CONNECT_LIMIT_MILLIS) {
+    } else if (performance.now() - this.#createdAt > this.#path.allow(CONNECT_LIMIT_MILLIS, CONNECT_ROUND_TRIPS)) {
       // An earlier failure of ICE is not final: a relay refuses the first candidates, and others follow.
       this.#fail('no network path');
     }
@@ -184,14 +195,14 @@ export class Peer extends EventTarget {
   }
 
   #restarted() {
-    this.#restartAt = performance.now() + RESTART_MILLIS[Math.max(0, this.#restarts - 1)];
+    this.#restartAt = performance.now() + this.#path.allow(RESTART_MILLIS[Math.max(0, this.#restarts - 1)], RESTART_ROUND_TRIPS);
   }
 
   /** Repeats the offer until it is answered, because the call bridge may have lost its server too. */
   async #repeatOffer() {
     while (!this.hasEnded && this.connection.signalingState === 'have-local-offer') {
       this.#request('transport-replace', ...this.#transports()).catch(({condition}) => condition === 'item-not-found' && this.#fail(condition));
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MILLIS));
+      await new Promise((resolve) => setTimeout(resolve, this.#path.allow(RETRY_MILLIS, 2)));
     }
   }
 

@@ -71,7 +71,8 @@ export function assess(isSignaling, server, links) {
   /** @type {(summary: Assessment['summary'], jid?: string) => Assessment} */
   const result = (summary, jid = '') => ({own, others, summary, jid});
 
-  if (!isSignaling || (server ? server.state === 'reconnecting' : lost.length && !connected.length)) return result('reconnecting');
+  // While the bridge answers, one lost path is no sign of a local fault: the other participant may have closed a laptop.
+  if (!isSignaling || (server ? server.state === 'reconnecting' : lost.length > 1 && !connected.length)) return result('reconnecting');
   if (server?.state === 'connecting') return result('connecting');
   if (own === 'poor' || (own === 'fair' && !poor.length)) return result('own');
   if (lost.length) return result(lost.length > 1 ? 'several' : 'other-reconnecting', lost[0].jid);

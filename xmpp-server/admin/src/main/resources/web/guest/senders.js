@@ -1,8 +1,26 @@
 // Connects the local sources to a peer connection, which has one transceiver for each source, in the same order.
+import {isHandheld} from './handheld.js';
 import {kindOf} from './local-media.js';
 
 /** Every browser has these codecs. Offering all others too would triple the size of a session description. */
 const CODECS = /\/(opus|VP8|rtx)$/i;
+
+/**
+ * Returns whether a codec is the constrained baseline profile of H.264, which phones encode in hardware (RFC 7742 6.2).
+ * @param {RTCRtpCodec} codec
+ */
+const isH264 = ({mimeType, sdpFmtpLine = ''}) =>
+  /\/H264$/i.test(mimeType) && sdpFmtpLine.includes('packetization-mode=1') && /profile-level-id=42e0/i.test(sdpFmtpLine);
+
+/**
+ * Returns the codecs to offer, with the preferred one first.
+ * @param {RTCRtpCodec[]} supported
+ * @param {boolean} prefersH264
+ */
+export function selectCodecs(supported, prefersH264) {
+  const common = supported.filter(({mimeType}) => CODECS.test(mimeType)), h264 = supported.filter(isH264).slice(0, 1);
+  return prefersH264 ? [...h264, ...common] : [...common, ...h264];
+}
 
 /**
  * @param {RTCPeerConnection} connection
@@ -12,8 +30,8 @@ const CODECS = /\/(opus|VP8|rtx)$/i;
  */
 export function addSource(connection, source, track, options) {
   const transceiver = connection.addTransceiver(track ?? kindOf(source), options);
-  const codecs = RTCRtpReceiver.getCapabilities(kindOf(source))?.codecs.filter(({mimeType}) => CODECS.test(mimeType));
-  if (codecs) transceiver.setCodecPreferences?.(codecs);
+  const supported = RTCRtpReceiver.getCapabilities(kindOf(source))?.codecs;
+  if (supported) transceiver.setCodecPreferences?.(selectCodecs(supported, isHandheld()));
 }
 
 /**

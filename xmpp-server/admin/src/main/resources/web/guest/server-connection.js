@@ -10,6 +10,8 @@ const SILENCE_MILLIS = 1_250;
  * the server's reports, and the first of them can take three seconds.
  */
 const STEADY_MILLIS = 2_000, SPARSE_TOLERANCE_MILLIS = 2_500;
+/** The silence after which a replacement is worth its cost. */
+const STALL_MILLIS = 1_750;
 /** The silence after which the signaling connection is tested. */
 const EARLY_SILENCE_MILLIS = 500;
 
@@ -17,16 +19,17 @@ const EARLY_SILENCE_MILLIS = 500;
  * @typedef {object} ServerConnectionEvents
  * @property {(candidate: string) => void} candidate a local candidate; never called before the current step has finished
  * @property {() => void} changed the connection state has changed
+ * @property {() => void} sampled the condition may have changed
  * @property {(measurement: import('./connection-monitor.js').Measurement) => void} measured
  * @property {() => void} silent nothing has arrived for a moment
- * @property {(error: unknown) => void} failed
- * @property {() => void} stalled nothing has arrived within the stall limit
+ * @property {(error: unknown) => void} failed a step of the negotiation has failed
  */
 
 export class ServerConnection {
   #events;
   #monitor = new ConnectionMonitor();
-  #hasStalled = false;
+  #roundTrip;
+  #deadline;
   #established = false;
   #queue = Promise.resolve();
   /** The server's candidates that have arrived before its session description. @type {string[]} */
@@ -34,24 +37,37 @@ export class ServerConnection {
 
   /**
    * @param {RTCConfiguration} network
-   * @param {{connectMillis: number, stallMillis: number}} limits how long the connection may take to be established, and may be silent
+   * @param {import('./round-trip.js').RoundTrip} roundTrip
+   * @param {number} connectMillis how long the connection may take to be established
    * @param {ServerConnectionEvents} events
    */
-  constructor(network, {connectMillis, stallMillis}, events) {
+  constructor(network, roundTrip, connectMillis, events) {
     this.#events = events;
+    this.#roundTrip = roundTrip;
+    this.#deadline = performance.now() + connectMillis;
     this.peer = new RTCPeerConnection({...network, bundlePolicy: 'max-bundle'});
     this.peer.addEventListener('icecandidate', ({candidate}) => {
       if (candidate?.candidate && candidate.protocol !== 'tcp') this.enqueue(() => events.candidate(candidate.candidate));
     });
     this.peer.addEventListener('connectionstatechange', () => {
-      // Before the first success, a failure is not final: a relay refuses the server's private address before its relay address arrives.
-      const state = this.peer.connectionState;
-      if (this.#established && ['disconnected', 'failed'].includes(state)) events.failed(`the connection is ${state}`);
-      this.#established ||= state === 'connected';
+      this.#established ||= this.peer.connectionState === 'connected';
       events.changed();
     });
-    const deadline = performance.now() + connectMillis;
-    this.#monitor.run(this.peer, {measured: events.measured, sampled: () => this.#watch(deadline, stallMillis)});
+    this.#monitor.run(this.peer, {measured: events.measured, sampled: () => {
+      if (this.#silentMillis === EARLY_SILENCE_MILLIS) events.silent();
+      events.sampled();
+    }});
+  }
+
+  /**
+   * Detects a dead relay or server, which takes a browser seven seconds.
+   * @returns {import('./media-recovery.js').Condition}
+   */
+  get condition() {
+    // Before the first success, a failure is not final: a relay refuses the server's private address before its relay address arrives.
+    if (!this.#established) return performance.now() < this.#deadline ? 'pending' : 'stalled';
+    if (this.peer.connectionState !== 'connected' || this.#silentMillis >= this.#roundTrip.allow(STALL_MILLIS, 1)) return 'stalled';
+    return this.state === 'connected' ? 'working' : 'pending';
   }
 
   /** @returns {import('./quality.js').LinkState} */
@@ -94,20 +110,6 @@ export class ServerConnection {
   addCandidate(candidate) {
     if (!this.peer.remoteDescription) this.#earlyCandidates.push(candidate);
     else this.peer.addIceCandidate({candidate, sdpMLineIndex: 0}).catch(() => undefined); // Another candidate may work.
-  }
-
-  /**
-   * Detects a dead relay or server, which takes a browser seven seconds.
-   * @param {number} deadline
-   * @param {number} stallMillis
-   */
-  #watch(deadline, stallMillis) {
-    const silence = this.#silentMillis;
-    if (silence === EARLY_SILENCE_MILLIS) this.#events.silent();
-    if (this.#hasStalled || (this.#established ? silence < stallMillis : performance.now() < deadline)) return;
-    this.#hasStalled = true;
-    if (this.#established) this.#events.stalled();
-    else this.#events.failed('no network path');
   }
 
   close() {

@@ -50,6 +50,6 @@ export function shortcutHelp(shortcuts) {
   const rows = [...shortcuts.filter(({control}) => control && !control.hidden), {key: t('join.shortcuts.space'), label: t('join.shortcuts.talk')}];
   const enabled = el('input', {type: 'checkbox', checked: !preferences.get().noShortcuts});
   enabled.addEventListener('change', () => prefer({noShortcuts: !enabled.checked}));
-  return el('section', {class: 'shortcuts'}, el('label', {}, enabled, t('join.shortcuts')),
+  return el('section', {class: 'shortcuts'}, el('label', {class: 'option'}, enabled, t('join.shortcuts')),
     el('dl', {}, ...rows.map(({key, label}) => el('div', {}, el('dt', {}, el('kbd', {}, key.length > 1 ? key : key.toUpperCase())), el('dd', {}, label)))));
 }

@@ -23,7 +23,7 @@ export class SidePanel {
    */
   constructor(call, signal) {
     this.#call = call;
-    this.#sections = {people: new PeopleView(call), chat: new ChatView(call.chat, signal)};
+    this.#sections = {people: new PeopleView(call, signal), chat: new ChatView(call.chat, signal)};
     this.element = el('section', {class: 'panel', id: 'panel', 'aria-labelledby': 'panel-title',
       onkeydown: (/** @type {KeyboardEvent} */ {key}) => key === 'Escape' && this.show(null)},
     el('header', {}, this.#title,

@@ -1,7 +1,6 @@
 // Plays the sound of a call. Each track has its own audio element, because a video element plays nothing until it has a picture.
 
-/** The pitches of the test sound in hertz, and the length of each note. */
-const TEST_NOTES = [523, 659, 784], NOTE_SECONDS = 0.35;
+const NOTE_SECONDS = 0.35;
 
 /**
  * @param {HTMLAudioElement} player
@@ -76,9 +75,10 @@ export class Speakers extends EventTarget {
 
 /**
  * Plays a few notes in the same way as the sound of a call.
+ * @param {number[]} notes the pitches in hertz
  * @param {string} speaker the ID of the output device
  */
-export async function playTestSound(speaker) {
+export async function playNotes(notes, speaker) {
   const context = new AudioContext(), output = new MediaStreamAudioDestinationNode(context);
   const player = new Audio();
   player.srcObject = output.stream;
@@ -86,14 +86,14 @@ export async function playTestSound(speaker) {
   tone.connect(volume).connect(output);
   try {
     await Promise.all([context.resume(), route(player, speaker)]);
-    TEST_NOTES.forEach((hertz, index) => {
+    notes.forEach((hertz, index) => {
       const start = context.currentTime + (index + 0.5) * NOTE_SECONDS;
       tone.frequency.setValueAtTime(hertz, start);
       volume.gain.setTargetAtTime(0.3, start, 0.01).setTargetAtTime(0, start + NOTE_SECONDS / 2, 0.05);
     });
     const ended = new Promise((resolve) => tone.addEventListener('ended', resolve));
     tone.start();
-    tone.stop(context.currentTime + (TEST_NOTES.length + 1.5) * NOTE_SECONDS);
+    tone.stop(context.currentTime + (notes.length + 1.5) * NOTE_SECONDS);
     await Promise.all([player.play(), ended]);
   } finally {
     player.srcObject = null;

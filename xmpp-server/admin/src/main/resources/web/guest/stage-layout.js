@@ -4,6 +4,8 @@
 const MIN_ASPECT = 3 / 4, MAX_ASPECT = 16 / 9, BEST_ASPECT = 4 / 3;
 /** The range of widths for the thumbnails below a featured tile, and the share of the stage that they may take. */
 const MIN_THUMBNAIL_PIXELS = 80, MAX_THUMBNAIL_PIXELS = 200, MAX_THUMBNAIL_SHARE = 0.4;
+/** Lower thumbnails would show nothing. The stage then has only as many as fit at a legible height. */
+const MIN_THUMBNAIL_HEIGHT_PIXELS = 20, LEGIBLE_HEIGHT_PIXELS = 44;
 /** A participant becomes the active speaker after being the loudest for this long, so that a cough changes nothing. */
 const TAKE_OVER_MILLIS = 1_000;
 
@@ -30,23 +32,26 @@ export function gridTile(stage, count, gap) {
 }
 
 /**
- * Returns the size of the thumbnails, and the size that remains for the featured tile. On a wide stage, a few thumbnails stand in a
- * column beside that tile; otherwise they fill rows below it.
+ * Returns the size and the number of the thumbnails, and the size that remains for the featured tile. On a wide stage, a few thumbnails
+ * stand in a column beside that tile; otherwise they fill rows below it.
  * @param {Size} stage
  * @param {number} count the number of thumbnails
  * @param {number} gap
+ * @returns {Size & {count: number, beside: boolean, featured: Size}}
  */
 export function speakerTiles(stage, count, gap) {
   const columnWidth = Math.min(MAX_THUMBNAIL_PIXELS, Math.floor(stage.width / 5));
   const columnHeight = Math.min(Math.floor(columnWidth / BEST_ASPECT), divide(stage.height, count, gap));
   if (stage.width > stage.height * BEST_ASPECT && columnHeight >= MIN_THUMBNAIL_PIXELS) {
-    return {width: columnWidth, height: columnHeight, beside: true, featured: {width: stage.width - columnWidth - gap, height: stage.height}};
+    return {width: columnWidth, height: columnHeight, count, beside: true, featured: {width: stage.width - columnWidth - gap, height: stage.height}};
   }
-  const rows = Math.ceil(count / Math.max(1, Math.floor((stage.width + gap) / (MIN_THUMBNAIL_PIXELS + gap))));
+  const columns = Math.max(1, Math.floor((stage.width + gap) / (MIN_THUMBNAIL_PIXELS + gap))), rows = Math.ceil(count / columns);
   const width = Math.min(MAX_THUMBNAIL_PIXELS, divide(stage.width, Math.ceil(count / rows), gap));
   const height = Math.min(Math.floor(width / BEST_ASPECT), divide(stage.height * MAX_THUMBNAIL_SHARE, rows, gap));
+  const legibleRows = Math.max(1, Math.floor((stage.height * MAX_THUMBNAIL_SHARE + gap) / (LEGIBLE_HEIGHT_PIXELS + gap)));
+  if (height < MIN_THUMBNAIL_HEIGHT_PIXELS && rows > legibleRows) return speakerTiles(stage, legibleRows * columns, gap);
   const usedRows = Math.ceil(count / Math.max(1, Math.floor((stage.width + gap) / (width + gap))));
-  return {width, height, beside: false, featured: {width: stage.width, height: stage.height - usedRows * (height + gap)}};
+  return {width, height, count, beside: false, featured: {width: stage.width, height: stage.height - usedRows * (height + gap)}};
 }
 
 /**

@@ -1,5 +1,5 @@
 // The stage: a tile for each camera and each shared screen, in a grid or around one featured tile.
-import {icon} from './controls.js';
+import {flipButton, icon} from './controls.js';
 import {nicknameOf} from './participant.js';
 import {gridTile, SpeakerTracker, speakerTiles} from './stage-layout.js';
 import {Tile} from './tile.js';
@@ -66,6 +66,7 @@ export class Stage {
    */
   constructor(call, placeholder, signal) {
     this.#call = call;
+    this.#camera.element.append(flipButton(call.own, signal));
     this.element.append(placeholder, this.#camera.element);
     const timer = setInterval(() => this.#markSpeakers(), SAMPLE_MILLIS), resizes = new ResizeObserver(() => this.#arrange());
     resizes.observe(this.element);
@@ -87,6 +88,7 @@ export class Stage {
         this.#tiles.set(key, {tile, jid, source, isScreen});
         present.add(key);
         tile.update({name: person.name, caption: isCamera ? person.name : t('join.screen.of', {name: person.name}), isScreen, trouble,
+          isGuest: person.identity === 'guest',
           track: (isShown && remote?.tracks[source]) || null, muted: isCamera && !person.audible, hand: isCamera ? placeOf(call, person.hand) : 0,
           pinned: key === this.#pinned});
       }
@@ -97,7 +99,7 @@ export class Stage {
       this.#tiles.delete(key);
       if (key === this.#pinned) this.#pinned = '';
     }
-    const local = {name, trouble: '', pinned: false};
+    const local = {name, isGuest: false, trouble: '', pinned: false};
     this.#camera.update({...local, caption: t('join.you'), track: own.track('camera'), isScreen: false, muted: !own.isLive('microphone'), hand: placeOf(call, call.self.hand)});
     this.#screen.update({...local, caption: t('join.screen.own'), track: own.track('screen'), isScreen: true, muted: false, hand: 0});
     if (!own.isSharing) this.#screen.element.remove();
@@ -143,17 +145,19 @@ export class Stage {
     const stage = {width: clientWidth - 1, height: clientHeight - 1}; // The client size is rounded up.
     const featured = this.#featured(), count = this.#tiles.size + (own.isSharing ? 2 : 1);
     const many = Boolean(featured) || own.isSharing || count >= MIN_GRID_TILES;
-    const size = featured ? speakerTiles(stage, count - 1, GAP_PIXELS) : {...gridTile(stage, many ? count : count - 1, GAP_PIXELS), beside: false, featured: stage};
+    const size = featured ? speakerTiles(stage, count - 1, GAP_PIXELS) : {...gridTile(stage, many ? count : count - 1, GAP_PIXELS), count, beside: false, featured: stage};
     classList.toggle('many', many);
     classList.toggle('beside', size.beside);
     classList.toggle('small', size.width < SMALL_TILE_PIXELS);
     for (const [name, pixels] of Object.entries({'tile-width': size.width, 'tile-height': size.height, 'featured-width': size.featured.width,
       'featured-height': size.featured.height})) style.setProperty(`--${name}`, `${pixels}px`);
+    let places = size.count - (count - this.#tiles.size); // The local tiles are always shown.
     for (const [key, {tile, jid, source}] of this.#tiles) {
+      tile.element.hidden = key !== featured && places-- <= 0 && !tile.isFullScreen;
       tile.element.classList.toggle('featured', key === featured);
       tile.element.classList.toggle('presenter', key !== featured && jid === this.#tiles.get(featured)?.jid);
       const height = tile.isFullScreen ? innerHeight : key === featured ? size.featured.height : size.height;
-      media?.displayed?.(jid, source, document.hidden ? 0 : Math.ceil(Math.max(1, height) * Math.min(devicePixelRatio, MAX_PIXEL_RATIO)));
+      media?.displayed?.(jid, source, document.hidden || tile.element.hidden ? 0 : Math.ceil(Math.max(1, height) * Math.min(devicePixelRatio, MAX_PIXEL_RATIO)));
     }
   }
 

@@ -1,10 +1,12 @@
-// What the page keeps in the browser. Preferences last; the state of the devices and the admission last as long as the tab.
+// What the page keeps in the browser. Preferences and the sign-in last; the state of the devices, the admission and the chat last
+// as long as the tab.
 
 /**
  * @typedef {object} Preferences
  * @property {string} [name]
  * @property {Record<string, string>} [devices] the IDs of the chosen devices
  * @property {boolean} [noShortcuts]
+ * @property {boolean} [noAlerts]
  * @property {string} [agent] identifies this browser to the server, which issues one login token for it (XEP-0484)
  */
 /**
@@ -13,7 +15,6 @@
  * @property {string} name
  * @property {string} user
  * @property {string} password a guest's temporary password; the password of a user is never stored
- * @property {string} token a user's login token
  * @property {string[]} others the other servers
  * @property {string} receipt
  * @property {boolean} hand
@@ -49,6 +50,9 @@ function stored(area, key, fallback) {
 
 export const preferences = stored('localStorage', 'call', /** @type {Preferences} */ ({}));
 export const stay = stored('sessionStorage', 'stay', /** @type {Stay | null} */ (null));
+export const chatHistory = stored('sessionStorage', 'chat', /** @type {import('./chat.js').ChatMessage[]} */ ([]));
+/** The user who has signed in with a password, with the secret of the login token. */
+export const account = stored('localStorage', 'account', /** @type {{user: string, secret: string, usedAt: number} | null} */ (null));
 const switches = stored('sessionStorage', 'devices', {audio: true, video: true});
 
 /** @param {Preferences} changes */

@@ -9,6 +9,7 @@ import {formatNumber, t} from '../shared/i18n.js';
  * @property {string} caption
  * @property {MediaStreamTrack | null} track null shows the participant's initials
  * @property {boolean} isScreen
+ * @property {boolean} isGuest
  * @property {boolean} muted
  * @property {number} hand the place among the raised hands, or 0
  * @property {string} trouble what is wrong with the participant's connection
@@ -38,15 +39,15 @@ export class Tile {
   }
 
   /** @param {TileState} state */
-  update({name, caption, track, isScreen, muted, hand, trouble, pinned}) {
+  update({name, caption, track, isScreen, isGuest, muted, hand, trouble, pinned}) {
     this.#picture.show(track);
     this.element.classList.toggle('blind', !track);
     this.element.classList.toggle('whole', isScreen);
     this.#hand.hidden = !hand;
     fillIfChanged(this.#face, name, () => [initials(name)]);
     fillIfChanged(this.#hand, hand, () => [icon('hand'), el('span', {class: 'unseen'}, t('join.hand.raised')), formatNumber(hand)]);
-    fillIfChanged(this.#caption, [caption, muted, trouble], () => [muted && icon('audio-off'), el('bdi', {class: 'cut'}, caption),
-      muted && el('span', {class: 'unseen'}, t('join.muted')), trouble && el('span', {class: 'trouble'}, icon('weak'), el('span', {class: 'cut'}, trouble))]);
+    fillIfChanged(this.#caption, [caption, isGuest, muted, trouble], () => [muted && icon('audio-off'), el('bdi', {class: 'cut'}, caption),
+      isGuest && el('span', {class: 'guest'}, t('join.guest')), muted && el('span', {class: 'unseen'}, t('join.muted')), trouble && el('span', {class: 'trouble'}, icon('weak'), el('span', {class: 'cut'}, trouble))]);
     const pin = this.#pin;
     if (!pin) return;
     // The buttons are created once, so that they keep the focus.

@@ -45,8 +45,6 @@ export function withTimeout(promise) {
 export class Stream {
   /** The callbacks for the next element that is not a stanza. @type {{resolve: (answer: Element) => void, reject: (error: Error) => void} | null} */
   #next = null;
-  /** When data was last received, in milliseconds. */
-  lastReceivedAt = performance.now();
 
   /**
    * @param {WebSocket} socket an open socket
@@ -113,7 +111,6 @@ export class Stream {
 
   /** @param {string} text */
   #receive(text) {
-    this.lastReceivedAt = performance.now();
     // Parse into a separate document, which is never rendered.
     const element = new DOMParser().parseFromString(text, 'text/xml').documentElement;
     if (element.namespaceURI === CLIENT) return this.onElement(element);

@@ -42,14 +42,17 @@ export function editSpace(space, change) {
   const passcode = el('input', {id: 'passcode', maxlength: '100', pattern: TEXT, autocomplete: 'off', spellcheck: 'false', value: space?.passcode});
   const guests = el('input', {id: 'guests', type: 'checkbox', checked: space?.guests ?? true});
   const waitingRoom = el('input', {id: 'waiting-room', type: 'checkbox', checked: space?.waitingRoom ?? true});
-  const values = () => ({name: name.value, passcode: passcode.value, guests: String(guests.checked), 'waiting-room': String(waitingRoom.checked)});
+  const admitUsers = el('input', {id: 'admit-users', type: 'checkbox', checked: space?.admitUsers});
+  const values = () => ({name: name.value, passcode: passcode.value, guests: String(guests.checked), 'waiting-room': String(waitingRoom.checked),
+    'admit-users': admitUsers.checked ? 'true' : ''});
   /** @type {Record<string, string>} */
   const before = values();
   // Only changed fields are sent, so that a change from another tab or by the operator is not undone.
   const changed = () => Object.fromEntries(Object.entries(values()).filter(([key, value]) => value !== before[key]));
   showDialog(t(space ? 'edit.title' : 'add'), [
     field(name, t('name')), field(passcode, t('passcode'), t(space ? 'passcode.hint.change' : 'passcode.hint')),
-    field(guests, t('guests'), t('guests.hint')), field(waitingRoom, t('waiting-room'), t('waiting-room.hint'))],
+    field(guests, t('guests'), t('guests.hint')), field(waitingRoom, t('waiting-room'), t('waiting-room.hint')),
+    field(admitUsers, t('admit-users'), t('admit-users.hint'))],
   el('button', {class: 'button main'}, t(space ? 'save' : 'create')),
   () => change(space ? {action: 'set', id: space.id, ...changed()} : {action: 'add', ...values()}));
 }

@@ -1,13 +1,16 @@
 // The page at /spaces, on which a user signs in and manages the spaces that the account owns.
 import {Client} from '../guest/client.js';
+import {isPermanent} from '../guest/connection-supervisor.js';
+import {showInvitation} from '../guest/invitation.js';
+import {addressOf, currentLogin, forgetSignIn, passwordLogin, signOut} from '../guest/sign-in.js';
 import {XmppError} from '../guest/xmpp.js';
 import {brand, copyableText, emptyState, statusBadge, toast} from '../shared/components.js';
 import {byId, el, fill, fillIfChanged} from '../shared/dom.js';
 import {field, form} from '../shared/form.js';
 import {loadTexts, t} from '../shared/i18n.js';
-import {loadSsoSession, ssoSignOut, ssoUrl} from '../shared/sso.js';
+import {loadSsoSession, ssoUrl} from '../shared/sso.js';
 import {deleteSpace, editSpace, replaceLink} from './forms.js';
-import {changeSpace, listSpaces, problemOf} from './requests.js';
+import {changeSpace, listSpaces, loadInvitation, problemOf} from './requests.js';
 
 /**
  * @typedef {import('./requests.js').Space} Space
@@ -20,7 +23,7 @@ const REFRESH_MILLIS = 5_000;
 
 const page = byId('page');
 
-/** @param {...HTMLElement} actions */
+/** @param {...(HTMLElement | false)} actions */
 const header = (...actions) => el('header', {class: 'top'},
   policy.logo ? el('a', {href: '/join'}, el('img', {src: policy.logo, alt: t('join-call')})) : brand('/join'), el('div', {class: 'actions'}, ...actions));
 
@@ -32,22 +35,24 @@ function showSignIn(notice) {
     el('h1', {}, t('title')), el('p', {role: notice ? 'alert' : null}, notice ?? t('sign-in.why')),
     sso.enabled && el('a', {class: 'button', href: ssoUrl('/spaces')}, t('sso')),
     form([field(user, t('user')), field(password, t('password'))], [el('button', {class: 'button main'}, t('sign-in'))],
-      () => signIn(user.value.trim(), password.value))));
+      () => signIn(passwordLogin(addressOf(user.value, policy.domain), password.value)))));
   user.focus();
 }
 
 /**
  * Resolves to the text of a problem, if there is one.
- * @param {string} user
- * @param {string} password
+ * @param {import('../guest/sign-in.js').Login} login
  */
-async function signIn(user, password) {
-  const client = new Client([location.host, ...policy.others], user.includes('@') ? user : `${user}@${policy.domain}`, password);
+async function signIn({user, password, token}) {
+  const client = new Client([location.host, ...policy.others], user, password, token);
   try {
     await client.start();
   } catch (failure) {
-    if (!(failure instanceof XmppError)) return t('problem.connection');
-    return t(failure.condition === 'temporary-auth-failure' ? 'problem.too-often' : 'problem.sign-in');
+    if (failure instanceof XmppError && failure.condition === 'temporary-auth-failure') return t('problem.too-often');
+    if (!isPermanent(failure)) return t('problem.connection');
+    if (password) return t('problem.sign-in');
+    forgetSignIn();
+    return t('signed-out');
   }
   try {
     showSpaces(client, await listSpaces(client));
@@ -74,7 +79,7 @@ function showSpaces(client, first) {
     add.disabled = spaces.length >= quota;
     fill(stale);
     fill(usage, quota ? t(add.disabled ? 'usage.full' : 'usage', {count: spaces.length, quota}) : t('usage.off'));
-    fillIfChanged(list, spaces, () => (spaces.length ? spaces.map((space) => card(space, client.user, change)) : [emptyState(t('none'), t('none.why'))]));
+    fillIfChanged(list, spaces, () => (spaces.length ? spaces.map((space) => card(space, client, change)) : [emptyState(t('none'), t('none.why'))]));
   };
   /** @type {import('./forms.js').Change} */
   const change = async (attributes) => {
@@ -87,18 +92,19 @@ function showSpaces(client, first) {
     if (!document.hidden) listSpaces(client).then((current) => before === changes && show(current), () => fill(stale, t('problem.connection')));
   }, REFRESH_MILLIS);
   /** @param {string} [notice] */
-  const signOut = (notice) => {
+  const close = (notice) => {
     clearInterval(timer);
     client.close();
     document.querySelector('dialog')?.remove();
     showSignIn(notice);
   };
-  client.addEventListener('ended', () => signOut(t('signed-out')));
+  client.addEventListener('ended', () => close(t('signed-out')));
   client.addEventListener('iq', (event) => client.answer(/** @type {CustomEvent<Element>} */ (event).detail, 'service-unavailable'));
 
-  fill(page, header(el('bdi', {class: 'soft'}, client.user), el('button', {id: 'sign-out', class: 'button little', type: 'button', onclick: async () => {
-    signOut();
-    if (sso.user && !await ssoSignOut()) showSignIn(t('problem.connection'));
+  fill(page, header(sso.user === client.user && el('a', {href: '/devices'}, t('devices')), el('bdi', {class: 'soft'}, client.user),
+    el('button', {id: 'sign-out', class: 'button little', type: 'button', onclick: async () => {
+    close();
+    if (!await signOut(sso)) showSignIn(t('problem.connection'));
   }}, t('sign-out'))),
     el('main', {}, el('div', {class: 'title'}, el('div', {}, title, usage), add), stale, list));
   show(first);
@@ -107,10 +113,10 @@ function showSpaces(client, first) {
 
 /**
  * @param {Space} space
- * @param {string} user
+ * @param {Client} client
  * @param {import('./forms.js').Change} change
  */
-function card(space, user, change) {
+function card(space, client, change) {
   const heading = `name-${space.id}`;
   /**
    * @param {string} label
@@ -123,18 +129,21 @@ function card(space, user, change) {
    */
   const button = (key, open) => el('button', {id: `${key}-${space.id}`, class: key === 'delete' ? 'button danger' : 'button', type: 'button',
     'aria-describedby': heading, onclick: () => open(space, change)}, t(key));
-  const link = (policy.origin ?? location.origin) + space.path;
+  const origin = policy.origin ?? location.origin, link = origin + space.path;
+  const invite = () => loadInvitation(client, space.id, origin)
+    .then((invitation) => (invitation ? showInvitation(invitation, origin) : toast(t('problem.server'))), (failure) => toast(t(problemOf(failure))));
   // A link that admits nobody would fail the join page's check. The owner needs only the call ID.
-  const entry = `${space.linkWorks || !space.call ? `${space.path}&` : `/join/${space.call}?`}user=${encodeURIComponent(user)}`;
+  const entry = `${space.linkWorks || !space.call ? `${space.path}&` : `/join/${space.call}?`}user=${encodeURIComponent(client.user)}`;
   return el('article', {class: 'card space', 'aria-labelledby': heading},
     el('header', {}, el('h2', {id: heading}, el('bdi', {}, space.name)), el('div', {class: 'actions'},
       space.participants > 0 && statusBadge('well', t('participants', {count: space.participants})),
       space.waiting > 0 && statusBadge('care', t('waiting', {count: space.waiting})))),
     el('dl', {}, fact(t('call-id'), space.call ? el('bdi', {class: 'mono'}, space.call) : t('unset')),
       fact(t('passcode'), space.passcode ? el('bdi', {class: 'mono'}, space.passcode) : t('unset')),
-      fact(t('waiting-room'), t(space.waitingRoom ? 'on' : 'off'))),
+      fact(t('waiting-room'), t(!space.waitingRoom ? 'off' : space.admitUsers ? 'guests-only' : 'on'))),
     space.linkWorks ? copyableText(link) : el('p', {class: 'soft'}, t(space.guests ? 'links-off' : 'owner-only')),
     el('div', {class: 'actions'}, el('a', {id: `join-${space.id}`, class: 'button main', href: entry, 'aria-describedby': heading}, t('join')),
+      space.guests && el('button', {id: `invite-${space.id}`, class: 'button', type: 'button', 'aria-describedby': heading, onclick: invite}, t('invite')),
       button('edit', editSpace), button('new-link', replaceLink), button('delete', deleteSpace)));
 }
 
@@ -146,10 +155,11 @@ async function loadPolicy() {
 
 addEventListener('pageshow', (event) => event.persisted && location.reload());
 
-const [policy, sso] = await Promise.all([loadPolicy(), loadSsoSession(), loadTexts('/spaces')]);
+const [policy, sso] = await Promise.all([loadPolicy(), loadSsoSession(), loadTexts('/guest').then(() => loadTexts('/spaces'))]);
 document.title = `${t('title')} · Trestle`;
-if (sso.user && sso.password) {
-  const problem = await signIn(sso.user, sso.password);
+const login = currentLogin(sso);
+if (login) {
+  const problem = await signIn(login);
   if (problem) showSignIn(problem);
 } else {
   showSignIn();

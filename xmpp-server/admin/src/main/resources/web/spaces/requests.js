@@ -13,6 +13,7 @@ const CALLS = 'urn:trestle:calls:0';
  * @property {boolean} linkWorks false if the space or the server's policy admits nobody by link
  * @property {boolean} guests
  * @property {boolean} waitingRoom
+ * @property {boolean} admitUsers whether users who have signed in skip the waiting room
  * @property {number} participants
  * @property {number} waiting
  * @typedef {{quota: number, spaces: Space[]}} SpaceList
@@ -32,6 +33,16 @@ export const problemOf = (failure) => `problem.${(failure instanceof XmppError &
 export const listSpaces = async (client) => parse(await client.sendIq('get', client.domain, xml('spaces', CALLS)));
 
 /**
+ * Returns the `<invitation/>` of a space. It is missing in the answer of a node of an earlier release.
+ * @param {Client} client
+ * @param {string} id
+ * @param {string} origin
+ * @returns {Promise<Element | undefined>}
+ */
+export const loadInvitation = async (client, id, origin) =>
+  (await client.sendIq('get', client.domain, xml('spaces', CALLS, {invitation: id, origin}))).getElementsByTagNameNS(CALLS, 'invitation')[0];
+
+/**
  * Adds, changes or deletes a space, and returns the new list.
  * @param {Client} client
  * @param {Record<string, string>} attributes
@@ -48,7 +59,7 @@ function parse(answer) {
     const read = (name) => space.getAttribute(name) ?? '';
     return {id: read('id'), name: read('name'), call: read('call'), passcode: read('passcode'), path: read('path'),
       linkWorks: read('link-works') === 'true', guests: read('guests') === 'true', waitingRoom: read('waiting-room') === 'true',
-      participants: Number(read('participants')), waiting: Number(read('waiting'))};
+      admitUsers: read('admit-users') === 'true', participants: Number(read('participants')), waiting: Number(read('waiting'))};
   });
   return {quota: Number(answer.getElementsByTagNameNS(CALLS, 'spaces')[0]?.getAttribute('quota')), spaces};
 }

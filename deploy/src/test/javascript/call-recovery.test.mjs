@@ -1,0 +1,237 @@
+// Runs the call page's client, call and media modules with a simulated clock, socket and peer connection, and checks how long their
+// decisions leave a guest without sound. All times are simulated. Usage: node --test call-recovery.test.mjs
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import FakeTimers from "@sinonjs/fake-timers";
+import { JSDOM } from "jsdom";
+import { Call } from "../../../../xmpp-server/admin/src/main/resources/web/guest/call.js";
+import { Client } from "../../../../xmpp-server/admin/src/main/resources/web/guest/client.js";
+import { VideoReduction } from "../../../../xmpp-server/admin/src/main/resources/web/guest/video-reduction.js";
+import { Line, peerConnectionClass, socketClass } from "./simulated-network.mjs";
+import { Server } from "./simulated-server.mjs";
+
+const LAN = 10, MOBILE = 200, SATELLITE = 700, SAMPLE_MILLIS = 50;
+const { document, DOMParser, XMLSerializer } = new JSDOM().window;
+Object.assign(globalThis, { document, DOMParser, XMLSerializer, location: { protocol: "https:" }, RTCRtpReceiver: { getCapabilities: () => null } });
+Object.defineProperty(globalThis, "navigator", { value: {}, configurable: true });
+
+function installClock(t) {
+  const clock = FakeTimers.install({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"] });
+  t.after(() => clock.uninstall());
+  t.mock.method(Math, "random", () => 0.5);
+  t.mock.method(console, "warn", () => undefined);
+  return clock;
+}
+
+/** A guest in a call. `prepare` may change the server before the guest joins. */
+async function joinCall(t, roundTripMillis, prepare = () => undefined) {
+  const clock = installClock(t), line = new Line(roundTripMillis), connections = [], server = new Server(connections);
+  Object.assign(globalThis, { WebSocket: socketClass(line, server), RTCPeerConnection: peerConnectionClass(line, connections) });
+  const own = Object.assign(new EventTarget(), { track: () => null, isLive: (source) => source === "microphone" });
+  const client = new Client(["node1", "node2"], "bob@example.com", "password");
+  const call = new Call(client, server.ticket(), { name: "Bob", own, hand: false, policy: "all" });
+  const guest = {
+    line, connections, server, call, ended: "",
+    hasSound: () => Boolean(call.media?.remote(`${call.admission.call}/ann`)?.tracks.microphone.connection.carriesMedia && server.bridge.published?.carriesMedia),
+    openConnections: () => connections.filter(({ signalingState }) => signalingState !== "closed").length,
+    /** Lets time pass, and returns for how much of it the guest did not hear or was not heard. */
+    async silenceWithin(millis) {
+      let silence = 0;
+      for (let time = 0; time < millis; time += SAMPLE_MILLIS) {
+        await clock.tickAsync(SAMPLE_MILLIS);
+        if (!guest.hasSound()) silence += SAMPLE_MILLIS;
+      }
+      return silence;
+    },
+    async outage(millis) {
+      line.isDown = true;
+      await guest.silenceWithin(millis);
+      line.isDown = false;
+    },
+    cutMedia: () => connections.forEach((connection) => { connection.isCut = true; }),
+  };
+  call.addEventListener("ended", ({ detail }) => {
+    guest.ended = detail.reason;
+    call.leave(true);
+  });
+  prepare(server);
+  client.start().then(() => call.enter());
+  guest.startMillis = await guest.silenceWithin(5_000 + 30 * roundTripMillis);
+  return guest;
+}
+
+const atMost = (millis, limit) => assert.ok(millis <= limit, `${millis} ms is more than ${limit} ms`);
+
+for (const roundTrip of [LAN, MOBILE, SATELLITE, 1_500]) {
+  test(`nothing is replaced on a steady line with a round trip of ${roundTrip} ms`, async (t) => {
+    const guest = await joinCall(t, roundTrip);
+    atMost(guest.startMillis, 20 * roundTrip + SAMPLE_MILLIS);
+    assert.equal(await guest.silenceWithin(30_000), 0);
+    assert.deepEqual([guest.server.sockets.filter(({ node }) => node !== guest.server.nodes.node1).length, guest.connections.length, guest.server.bridge.joins], [0, 2, 1]);
+  });
+}
+
+for (const roundTrip of [LAN, MOBILE, SATELLITE]) {
+  test(`the sound returns with a line whose round trip is ${roundTrip} ms`, async (t) => {
+    const guest = await joinCall(t, roundTrip);
+    for (const millis of [500, 2_500, 2_500, 2_500, 8_000, 25_000]) {
+      await guest.outage(millis);
+      assert.equal(await guest.silenceWithin(20_000), 0, `after an outage of ${millis} ms`);
+    }
+    assert.deepEqual([guest.server.bridge.joins, guest.server.sessions, guest.openConnections()], [1, 1, 2]);
+  });
+
+  test(`a dead relay and a new address are overcome without a rejoin at ${roundTrip} ms`, async (t) => {
+    const guest = await joinCall(t, roundTrip);
+    guest.cutMedia();
+    atMost(await guest.silenceWithin(20_000), 2_250 + 13 * roundTrip);
+    guest.line.address++;
+    atMost(await guest.silenceWithin(30_000), 2_250 + 22 * roundTrip);
+    assert.deepEqual([guest.hasSound(), guest.server.bridge.joins, guest.server.sessions, guest.openConnections()], [true, 1, 1, 2]);
+  });
+}
+
+test("connections that recover while their replacement is being established stay in use", async (t) => {
+  const guest = await joinCall(t, MOBILE), old = [...guest.connections];
+  guest.cutMedia();
+  while (guest.connections.length < 4) await guest.silenceWithin(SAMPLE_MILLIS);
+  assert.equal(guest.openConnections(), 4);
+  for (const connection of old) connection.isCut = false;
+  assert.equal(await guest.silenceWithin(10_000), 0);
+  assert.deepEqual([guest.server.bridge.published, guest.openConnections()], [old[0], 2]);
+});
+
+test("a replacement that finds no path is followed by another", async (t) => {
+  const guest = await joinCall(t, LAN);
+  for (let time = 0; time < 10_000; time += SAMPLE_MILLIS) {
+    const blocker = setInterval(guest.cutMedia, 5);
+    await guest.silenceWithin(SAMPLE_MILLIS);
+    clearInterval(blocker);
+  }
+  assert.equal(guest.call.health.summary, "reconnecting");
+  atMost(await guest.silenceWithin(15_000), 11_000);
+  assert.deepEqual([guest.hasSound(), guest.server.bridge.joins, guest.openConnections()], [true, 1, 2]);
+});
+
+for (const [name, change] of Object.entries({ "has no replacements": { features: "" }, "refuses the replacement": { replacementRefusal: "resource-constraint" } })) {
+  test(`the page rejoins if the bridge ${name}, but not after an outage`, async (t) => {
+    const guest = await joinCall(t, MOBILE, (server) => Object.assign(server.bridge, change));
+    await guest.outage(2_500);
+    assert.equal(await guest.silenceWithin(10_000), 0);
+    guest.cutMedia();
+    atMost(await guest.silenceWithin(15_000), 7_000);
+    assert.deepEqual([guest.server.bridge.joins, guest.openConnections()], [2, 2]);
+  });
+}
+
+for (const [fault, cause] of Object.entries({ killed: (server) => server.kill("node1"), silent: (server) => { server.nodes.node1.state = "silent"; } })) {
+  test(`the session moves from a ${fault} node, and a message arrives once`, async (t) => {
+    const guest = await joinCall(t, LAN);
+    cause(guest.server);
+    guest.call.chat.send("hello");
+    assert.equal(await guest.silenceWithin(2_500), 0);
+    assert.deepEqual([guest.server.session.socket.node, guest.server.bridge.chat, guest.server.bridge.joins], [guest.server.nodes.node2, ["hello"], 1]);
+    assert.deepEqual([...guest.call.chat.messages.values()].map(({ state }) => state), ["delivered"]);
+  });
+}
+
+test("a session that cannot be resumed is replaced, and the page rejoins", async (t) => {
+  const guest = await joinCall(t, LAN);
+  guest.server.session = null;
+  guest.server.kill("node1");
+  await guest.silenceWithin(3_000);
+  assert.deepEqual([guest.hasSound(), guest.server.sessions, guest.server.bridge.joins], [true, 2, 2]);
+});
+
+test("a bridge that only pauses keeps the call", async (t) => {
+  const guest = await joinCall(t, LAN);
+  guest.server.bridge.isPaused = true;
+  assert.equal(await guest.silenceWithin(5_000), 0);
+  guest.server.bridge.resume();
+  assert.equal(await guest.silenceWithin(5_000), 0);
+  assert.equal(guest.server.bridge.joins, 1);
+});
+
+for (const [event, name] of [["restarts", "cb1"], ["is replaced", "cb2"]]) {
+  test(`the page follows the call when its bridge ${event}`, async (t) => {
+    const guest = await joinCall(t, LAN);
+    guest.server.replaceBridge(name);
+    guest.call.chat.send("hello");
+    atMost(await guest.silenceWithin(10_000), 2_000);
+    assert.deepEqual([[...guest.call.people.keys()], guest.server.bridge.chat, guest.openConnections()], [[`call@${name}.example.com/ann`], ["hello"], 2]);
+  });
+}
+
+test("a join does not wait for its timeout when the call moves", async (t) => {
+  const guest = await joinCall(t, LAN);
+  guest.server.bridge.isPaused = true;
+  guest.call.rejoin();
+  await guest.silenceWithin(500);
+  guest.server.replaceBridge("cb2");
+  atMost(await guest.silenceWithin(10_000), 1_500);
+});
+
+for (const [condition, reason] of [["gone", "ended"], ["not-authorized", "revoked"], ["forbidden", "removed"], ["not-allowed", "locked"]]) {
+  test(`a rejoin that is refused with ${condition} ends the call as ${reason}`, async (t) => {
+    const guest = await joinCall(t, LAN);
+    guest.server.ticketRefusal = condition;
+    guest.server.replaceBridge("cb1");
+    await guest.silenceWithin(2_000);
+    assert.deepEqual([guest.ended, guest.openConnections()], [reason, 0]);
+  });
+}
+
+test("a newcomer is told that the call is full", async (t) => {
+  const guest = await joinCall(t, LAN, (server) => { server.bridge.joinRefusal = "resource-constraint"; });
+  assert.equal(guest.ended, "full");
+});
+
+test("a participant waits for a bridge that has no room for it yet", async (t) => {
+  const guest = await joinCall(t, LAN);
+  guest.server.replaceBridge("cb2");
+  guest.server.bridge.joinRefusal = "resource-constraint";
+  await guest.silenceWithin(10_000);
+  guest.server.bridge.joinRefusal = "";
+  atMost(await guest.silenceWithin(5_000), 1_000);
+});
+
+test("the page gives up after three minutes without a server", async (t) => {
+  const guest = await joinCall(t, LAN);
+  for (const node of ["node1", "node2"]) guest.server.kill(node);
+  await guest.silenceWithin(175_000);
+  assert.equal(guest.ended, "");
+  await guest.silenceWithin(15_000);
+  assert.equal(guest.ended, "login");
+});
+
+test("the page gives up at once when its account is gone", async (t) => {
+  const guest = await joinCall(t, LAN);
+  guest.server.acceptsLogins = false;
+  guest.server.kill("node1");
+  await guest.silenceWithin(1_000);
+  assert.equal(guest.ended, "login");
+});
+
+test("leaving during a recovery opens nothing more", async (t) => {
+  const guest = await joinCall(t, MOBILE);
+  guest.line.address++;
+  await guest.silenceWithin(2_000);
+  guest.call.leave(true);
+  await guest.silenceWithin(30_000);
+  assert.deepEqual([guest.openConnections(), guest.server.sockets.filter(({ readyState }) => readyState !== 3).length, guest.ended], [0, 0, ""]);
+});
+
+test("a slow computer reduces video step by step, and restores it ever more cautiously", (t) => {
+  const clock = installClock(t), reduction = new VideoReduction(2);
+  const run = (seconds, codecMillis, isCpuLimited = false) => {
+    for (let second = 0; second < seconds; second++) {
+      clock.tick(1_000);
+      reduction.add({ codecMillis, isCpuLimited });
+      reduction.update();
+    }
+    return reduction.steps;
+  };
+  assert.deepEqual([run(60, 900), run(1, 2_000), run(4, 300)], [0, 0, 0], "ordinary load and one burst");
+  assert.deepEqual([run(5, 1_500), run(60, 900), run(5, 300, true), run(20, 1_500)], [1, 1, 2, 2]);
+  assert.deepEqual([run(30, 100), run(30, 100), run(30, 100)], [1, 1, 0]);
+});
