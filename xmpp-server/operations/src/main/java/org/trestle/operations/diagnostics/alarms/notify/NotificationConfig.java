@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.IdnConverter;
+import org.trestle.net.outbound.WebhookUrl;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpServer;
+import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.cluster.time.Timers;
+import org.trestle.net.outbound.WebhookUrl;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Mail;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Security;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Webhook;
