@@ -10,8 +10,10 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.certificates.PkiCommands;
 import org.trestle.admin.ssh.SshCommands;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.feature.bytestreams.SocksCapability;
 import org.trestle.feature.calls.admin.CallsCapability;
+import org.trestle.feature.calls.history.CallHistoryCapability;
 import org.trestle.feature.connector.ConnectorCapability;
 import org.trestle.feature.contact.ContactCapability;
 import org.trestle.feature.devices.DevicesCapability;
@@ -171,6 +173,11 @@ public final class Capabilities {
             // Meetings.
             capability(JitsiCapability.DECLARATION, (node, core) -> JitsiCapability.install(node, core.services.turn)),
             capability(CallsCapability.DECLARATION, (node, core) -> CallsCapability.install(node, core.forCalls())),
+            // The leader can post the events of calls even while it has XMPP disabled.
+            capability(
+                    CallHistoryCapability.DECLARATION,
+                    (node, core) -> CallHistoryCapability.install(
+                            node, () -> node.cluster().status().role() == NodeRole.LEADER)),
             capability(
                     ConnectorCapability.DECLARATION, (node, core) -> ConnectorCapability.install(node, core.nodeList)),
 

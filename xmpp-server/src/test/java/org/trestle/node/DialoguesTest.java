@@ -41,10 +41,12 @@ import org.trestle.feature.ldap.TestLdapServer;
 import org.trestle.feature.oidc.TestProvider;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.RecordingTerminal;
 import org.trestle.runtime.shell.AtomicFileOutputStream;
 import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
+import org.trestle.server.WebhookReceiver;
 
 /**
  * Checks the console's exact output. Each file in {@code src/test/dialogues/console} is a session with a node.
@@ -61,11 +63,14 @@ final class DialoguesTest {
     private static final List<TestLdapServer> LDAP_SERVERS = new CopyOnWriteArrayList<>();
     private static final List<TestProvider> PROVIDERS = new CopyOnWriteArrayList<>();
 
+    private static final List<WebhookReceiver> RECEIVERS = new CopyOnWriteArrayList<>();
+
     @TempDir
     Path data;
 
     @AfterAll
     static void stopServers() {
+        RECEIVERS.forEach(WebhookReceiver::close);
         PROVIDERS.forEach(TestProvider::close);
         LDAP_SERVERS.forEach(TestLdapServer::close);
     }
@@ -222,6 +227,12 @@ final class DialoguesTest {
                 TestProvider provider = new TestProvider();
                 PROVIDERS.add(provider);
                 provider.configure(node.cluster().tables(), "example.com");
+            }
+            case "a webhook that accepts requests" -> {
+                WebhookReceiver receiver = new WebhookReceiver();
+                RECEIVERS.add(receiver);
+                node.commands()
+                        .run(invocation("$ trestle call webhook set " + receiver.url()), new RecordingTerminal());
             }
             case "two rooms" -> node.rooms();
             case "three allocations" -> node.turn.allocations = 3;

@@ -47,7 +47,7 @@ final class UserGrantsTest {
             of-account.blocking of-account.correspondents of-account.last-seen of-account.ldap-profile
             of-account.newest-space of-account.offline of-account.offline-taker of-account.pubsub-remote
             of-account.reserved-addresses of-account.restoring of-account.revocations of-account.spam-reports
-            of-account.group-bookmarks
+            of-account.group-bookmarks call-event-spaces call-events call-totals call-webhook
             of-room.av-moderation of-room.ban-reasons of-room.begun of-room.breakout of-room.creator of-room.files
             of-room.host of-room.metadata of-room.polls of-room.restoring of-room.speaker-stats of-room.vcard
             of-room.votes oidc-provider older-api operators operators.ssh pubsub-nodes room-events room-occupants

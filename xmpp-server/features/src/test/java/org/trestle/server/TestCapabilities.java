@@ -5,6 +5,7 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.feature.bytestreams.SocksCapability;
 import org.trestle.feature.calls.admin.CallsCapability;
+import org.trestle.feature.calls.history.CallHistoryCapability;
 import org.trestle.feature.contact.ContactCapability;
 import org.trestle.feature.devices.DevicesCapability;
 import org.trestle.feature.edge.admin.EdgeCapability;
@@ -39,6 +40,7 @@ public final class TestCapabilities {
             OidcCapability.DECLARATION,
             JitsiCapability.DECLARATION,
             CallsCapability.DECLARATION,
+            CallHistoryCapability.DECLARATION,
             TurnCapability.DECLARATION,
             FederationCapability.DECLARATION,
             EdgeCapability.DECLARATION,

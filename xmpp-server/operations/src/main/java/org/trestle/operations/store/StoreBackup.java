@@ -1,5 +1,6 @@
 package org.trestle.operations.store;
 
+import com.unboundid.ldap.sdk.Entry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,6 +15,7 @@ import org.trestle.admin.capability.BackupSection;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.feature.calls.history.CallHistoryStore;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.DataLoss;
@@ -255,6 +257,9 @@ public final class StoreBackup implements BackupSection {
 
     @Override
     public DataLoss lossFromSetting(Change.Op write) throws ConsoleException {
+        if (await(CallHistoryStore.endangersRecords(write, cluster.tables(), store))) {
+            return DataLoss.of("records of calls sooner (\"call history status\")");
+        }
         StoreLimits saved = StoreLimits.after(write);
         DataLoss loss = saved == null ? DataLoss.NONE : StoreCommands.lossUnder(store, saved);
         return loss.isEmpty() ? loss : DataLoss.of(loss.describe() + " (\"xmpp store limits\")");

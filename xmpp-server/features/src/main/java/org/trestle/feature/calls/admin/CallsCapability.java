@@ -17,6 +17,7 @@ import org.trestle.feature.calls.join.CallLocator;
 import org.trestle.feature.calls.join.JoinPageSettings;
 import org.trestle.feature.calls.join.JoinRoute;
 import org.trestle.feature.calls.live.CallAdmission;
+import org.trestle.feature.calls.live.CallEventQueue;
 import org.trestle.feature.calls.live.RevokedGuestCleaner;
 import org.trestle.feature.calls.quality.CallQualityFeature;
 import org.trestle.feature.calls.space.GuestPolicyStore;
@@ -42,6 +43,8 @@ public final class CallsCapability {
             .table("of-account.newest-space", LIVE_STATE)
             .table("space-hosts", LIVE_STATE)
             .table("calls", LIVE_STATE)
+            .table(CallEventQueue.TABLE, LIVE_STATE)
+            .table(CallEventQueue.SPACES_TABLE, LIVE_STATE)
             .access(SpaceAccess::grantsOf, "spaces", "of-account.guest-admission")
             .metric("calls.bridges", "Connected call bridges that host spaces, in the whole cluster.")
             .metric("calls.live", "Live calls in spaces, in the whole cluster.")

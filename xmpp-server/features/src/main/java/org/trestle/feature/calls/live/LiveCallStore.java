@@ -26,6 +26,7 @@ import org.trestle.cluster.error.ErrorCategory;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.cluster.task.OptimisticUpdate.Plan;
 import org.trestle.feature.calls.space.MeetingSpaceException;
+import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.calls.space.RandomIds;
 import org.trestle.protocol.call.CallProtocol;
 import org.trestle.xmpp.policy.DrainingSites;
@@ -51,6 +52,7 @@ public final class LiveCallStore {
     private final Tables tables;
     private final DrainingSites draining;
     private final AvailableCallBridgeStore hosts;
+    private final CallEventQueue events;
     private final InstantSource clock;
     private final SecureRandom random;
 
@@ -59,6 +61,7 @@ public final class LiveCallStore {
         this.tables = cluster.tables();
         this.draining = new DrainingSites(cluster);
         this.hosts = new AvailableCallBridgeStore(cluster);
+        this.events = new CallEventQueue(cluster, new MeetingSpaceStore(tables, random));
         this.clock = clock;
         this.random = random;
     }
@@ -252,6 +255,7 @@ public final class LiveCallStore {
         Change.Builder write = after == null
                 ? Change.of().delete(TABLE, space, version)
                 : Change.of().put(TABLE, space, after.encode(), version);
+        events.add(write, before, after, clock.instant());
         return new Plan<>(write.build(), Optional.ofNullable(after));
     }
 }

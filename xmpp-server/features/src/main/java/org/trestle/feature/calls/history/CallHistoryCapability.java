@@ -1,0 +1,38 @@
+package org.trestle.feature.calls.history;
+
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.NodeHooks;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.TableKind;
+import org.trestle.feature.calls.admin.CallsCapability;
+
+/** Registers the records of calls and their webhook with the node. */
+public final class CallHistoryCapability {
+    public static final Capability DECLARATION = Capability.builder()
+            .commands(CallHistoryCommands::definitions)
+            .table(CallWebhook.TABLE, TableKind.CONFIGURATION)
+            .table(CallHistoryStore.TOTALS_TABLE, TableKind.LIVE_STATE)
+            .build();
+
+    private CallHistoryCapability() {}
+
+    /** @param sends whether this node is the one that posts events to the webhook */
+    public static void install(NodeContext node, BooleanSupplier sends) {
+        Cluster cluster = node.cluster();
+        NodeHooks hooks = node.hooks();
+        hooks.addCommands(
+                CallHistoryCommands.definitions(),
+                new CallHistoryCommands(CallsCapability.stores(node), node.store(), node.timers(), node.random()));
+        hooks.addSecrets(() -> {
+            CallWebhook webhook = CallWebhook.of(cluster.tables());
+            return webhook == null
+                    ? List.of()
+                    : List.of(webhook.secret(), webhook.url().toString());
+        });
+        hooks.closeWithNode(
+                "call history", new CallHistoryTasks(cluster, node.store(), node.timers(), node.metrics(), sends));
+    }
+}

@@ -1,0 +1,354 @@
+package org.trestle.feature.calls.history;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.IdnConverter;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.cluster.time.Timers;
+import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
+import org.trestle.feature.calls.live.CallEvent;
+import org.trestle.net.outbound.WebhookUrl;
+import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.Confirmation;
+import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.DataLoss;
+import org.trestle.runtime.console.DataLossGuard;
+import org.trestle.runtime.console.OutputFields;
+import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.console.PageOptions;
+import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.shell.AtomicFileOutputStream;
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.store.ArchiveIdentifier;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.ArchiveRecord;
+import org.trestle.store.Store;
+
+/** The commands {@code call history} and {@code call webhook}. */
+public final class CallHistoryCommands {
+    private static final String PERIOD = "[--since TIME] [--until TIME]";
+    private static final String PAGING = "[--limit COUNT] [--offset COUNT]";
+    private static final int DEFAULT_LIMIT = 20;
+    private static final int MAX_RETENTION_DAYS = 3650;
+    private static final int MAX_URL_CHARS = 2000;
+    private static final int SECRET_BYTES = 32;
+
+    private record Page(List<CallEvent> records, int offset, int total) {}
+
+    private record Status(int retentionDays, @Nullable CallWebhook webhook, long undelivered) {}
+
+    private record ExportedFile(String file, long records) {}
+
+    private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
+            .with("Retention in days", "retentionDays", OutputSchema.NUMBER, Status::retentionDays)
+            .with("Webhook", "webhook", OutputSchema.TEXT, Status::webhook)
+            .with("Undelivered events", "undeliveredEvents", OutputSchema.NUMBER, Status::undelivered);
+
+    private static final OutputFields<ExportedFile> EXPORTED = OutputFields.<ExportedFile>of()
+            .with("File", "file", OutputSchema.TEXT, ExportedFile::file)
+            .with("Records", "records", OutputSchema.NUMBER, ExportedFile::records);
+
+    private static final OutputFields<CallWebhook> WEBHOOK = OutputFields.<CallWebhook>of()
+            .with("Webhook", "webhook", OutputSchema.TEXT, CallWebhook::toString)
+            .with("Secret", "secret", OutputSchema.TEXT, CallWebhook::secret);
+
+    private final MeetingSpaceAndCallStores stores;
+    private final Cluster cluster;
+    private final CallHistoryStore history;
+    private final SecureRandom random;
+
+    public CallHistoryCommands(MeetingSpaceAndCallStores stores, Store store, Timers timers, SecureRandom random) {
+        this.stores = stores;
+        this.cluster = stores.cluster();
+        this.history = new CallHistoryStore(cluster.tables(), store, timers);
+        this.random = random;
+    }
+
+    public static List<CommandDefinition<CallHistoryCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.readOnly(
+                        "call history list",
+                        "[<space>] " + PERIOD + " " + PAGING,
+                        "lists the calls that have ended, newest first; TIME is a date in UTC, or a time such as 2026-11-21T15:30:00Z",
+                        page("calls", CallEventFields.CALL),
+                        CallHistoryCommands::calls),
+                CommandDefinition.readOnly(
+                        "call history participants",
+                        "[<call>] " + PERIOD + " " + PAGING,
+                        "lists the participants who have left a call, newest first",
+                        page("participants", CallEventFields.PARTICIPANT),
+                        CallHistoryCommands::participants),
+                CommandDefinition.change(
+                        "call history export",
+                        "<name> [--participants] " + PERIOD + " [--force]",
+                        "writes the records of calls, or of their participants, to a CSV file",
+                        EXPORTED,
+                        CallHistoryCommands::export),
+                CommandDefinition.readOnly(
+                        "call history status",
+                        "",
+                        "shows the retention of the records, and the webhook",
+                        STATUS,
+                        CallHistoryCommands::status),
+                CommandDefinition.change(
+                        "call history retention",
+                        "<days> [--force]",
+                        "sets how long the records are kept; 0 keeps none",
+                        CallHistoryCommands::retention),
+                CommandDefinition.change(
+                        "call webhook set",
+                        "<url> [--new-secret]",
+                        "posts the events of calls to a URL, and shows the secret that signs them",
+                        WEBHOOK,
+                        CallHistoryCommands::setWebhook),
+                CommandDefinition.change(
+                        "call webhook test",
+                        "",
+                        "posts a request without events from this node",
+                        CallHistoryCommands::testWebhook),
+                CommandDefinition.change(
+                        "call webhook del",
+                        "[--force]",
+                        "stops posting events, and deletes the undelivered ones",
+                        CallHistoryCommands::deleteWebhook));
+    }
+
+    private static OutputFields<Page> page(String name, OutputFields<CallEvent> record) {
+        return OutputFields.<Page>of()
+                .with(name, OutputSchema.list(record), Page::records)
+                .with("offset", OutputSchema.NUMBER, Page::offset)
+                .with("total", OutputSchema.NUMBER, Page::total)
+                .withText(page -> page.records().isEmpty()
+                        ? "no such records\n"
+                        : page.records().stream()
+                                        .map(each -> "***\n" + record.text(each))
+                                        .collect(Collectors.joining())
+                                + PageOptions.continuation(
+                                        page.offset(), page.records().size(), page.total()));
+    }
+
+    private Page calls(ConsoleRequest request) throws ConsoleException {
+        ReadBarrier.await(cluster, request);
+        String space = request.argumentOrNull(0);
+        // The ID of a deleted space still selects its records.
+        String id = space == null
+                ? null
+                : isUuid(space)
+                        ? space.toLowerCase(Locale.ROOT)
+                        : stores.resolve(space).id();
+        return newest(request, period(request, CallHistoryStore.CALLS).peer(id));
+    }
+
+    private Page participants(ConsoleRequest request) throws ConsoleException {
+        ReadBarrier.await(cluster, request);
+        String call = request.argumentOrNull(0);
+        if (call != null && !isUuid(call)) {
+            throw new ConsoleException("\"call history list\" shows the IDs of calls; " + call + " is not one");
+        }
+        return newest(
+                request,
+                period(request, CallHistoryStore.PARTICIPANTS)
+                        .peer(call == null ? null : call.toLowerCase(Locale.ROOT)));
+    }
+
+    private static boolean isUuid(String text) {
+        return text.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
+    }
+
+    /** An archive has no offsets, so this reads and skips the newer records. The store's limit for counting bounds that work. */
+    private Page newest(ConsoleRequest request, ArchiveQuery.Builder query) throws ConsoleException {
+        int offset = PageOptions.offset(request);
+        int limit = PageOptions.limit(request, DEFAULT_LIMIT, ArchiveQuery.MAX_RECORDS);
+        long total = read(query.max(0).counted(true)).total();
+        if (total == ArchivePage.NOT_COUNTED) {
+            total = ArchivePage.MAX_COUNTED_RECORDS;
+            request.progress(
+                    "only the newest " + total + " records are listed; select older ones with --until, or export them");
+        }
+        List<CallEvent> records = new ArrayList<>();
+        long end = offset >= total ? 0 : Math.min(total, (long) offset + limit);
+        query.counted(false).fromEnd(true);
+        for (int seen = 0; seen < end; ) {
+            List<ArchiveRecord> page = read(query.max((int) (end - seen))).records();
+            if (page.isEmpty()) {
+                break;
+            }
+            for (int i = page.size() - 1; i >= 0; i--) {
+                if (seen++ >= offset) {
+                    records.add(CallEvent.decode(page.get(i).payload()));
+                }
+            }
+            query.pageBefore(page.get(0).id());
+        }
+        return new Page(records, offset, (int) total);
+    }
+
+    private ExportedFile export(ConsoleRequest request) throws ConsoleException, IOException {
+        ReadBarrier.await(cluster, request);
+        boolean participants = request.has("--participants");
+        ArchiveQuery.Builder query = period(
+                        request, participants ? CallHistoryStore.PARTICIPANTS : CallHistoryStore.CALLS)
+                .max(ArchiveQuery.MAX_RECORDS);
+        try (AtomicFileOutputStream file = request.terminal().create(request.argument(0), request.has("--force"))) {
+            file.write(CallHistoryCsv.header(participants).getBytes(StandardCharsets.UTF_8));
+            long count = 0;
+            ArchivePage page;
+            do {
+                page = read(query);
+                StringBuilder lines = new StringBuilder();
+                for (ArchiveRecord record : page.records()) {
+                    lines.append(CallHistoryCsv.line(CallEvent.decode(record.payload())));
+                    query.pageAfter(record.id());
+                    count++;
+                }
+                file.write(lines.toString().getBytes(StandardCharsets.UTF_8));
+            } while (!page.complete());
+            return new ExportedFile(file.finish(), count);
+        }
+    }
+
+    private ArchiveQuery.Builder period(ConsoleRequest request, ArchiveIdentifier archive) throws ConsoleException {
+        return history.since(archive, time(request, "--since", LocalTime.MIN, 0))
+                .end(time(request, "--until", LocalTime.MAX, Long.MAX_VALUE));
+    }
+
+    /** @param timeOfDay completes a value that is only a date */
+    private static long time(ConsoleRequest request, String option, LocalTime timeOfDay, long absent)
+            throws ConsoleException {
+        String text = request.option(option);
+        if (text == null) {
+            return absent;
+        }
+        try {
+            return (text.contains("T")
+                            ? OffsetDateTime.parse(text)
+                            : LocalDate.parse(text).atTime(timeOfDay).atOffset(ZoneOffset.UTC))
+                    .toInstant()
+                    .toEpochMilli();
+        } catch (DateTimeParseException | ArithmeticException invalid) {
+            throw new ConsoleException(
+                    option + " must be a date such as 2026-11-21, or a time such as 2026-11-21T15:30:00Z", invalid);
+        }
+    }
+
+    private ArchivePage read(ArchiveQuery.Builder query) throws ConsoleException {
+        return Await.done(history.query(query), Await.CHANGE_TIMEOUT);
+    }
+
+    private long undelivered() throws ConsoleException {
+        return read(ArchiveQuery.of(CallHistoryStore.UNDELIVERED).max(0)).total();
+    }
+
+    private Status status(ConsoleRequest request) throws ConsoleException {
+        ReadBarrier.await(cluster, request);
+        return new Status(history.retentionDays(), CallWebhook.of(cluster.tables()), undelivered());
+    }
+
+    private Confirmation retention(ConsoleRequest request) throws ConsoleException {
+        int days = PageOptions.number("the retention in days", request.argument(0), 0, MAX_RETENTION_DAYS);
+        DataLossGuard.check(cluster, request, () -> {
+            for (ArchiveIdentifier archive : List.of(CallHistoryStore.CALLS, CallHistoryStore.PARTICIPANTS)) {
+                if (!read(history.since(archive, 0)
+                                .end(history.expiredThrough(days))
+                                .max(1))
+                        .records()
+                        .isEmpty()) {
+                    return DataLoss.of(
+                            days == 0
+                                    ? "all records of calls"
+                                    : "the records of calls that are older than " + days + " days");
+                }
+            }
+            return DataLoss.NONE;
+        });
+        Await.appliedEverywhere(cluster, CallHistoryStore.RETENTION_DAYS.set(cluster.tables(), days));
+        Await.appliedEverywhere(cluster, history.deleteExpired());
+        return Confirmation.of(
+                days == 0 ? "no records of calls are kept" : "the records of calls are kept for " + days + " days");
+    }
+
+    private CallWebhook setWebhook(ConsoleRequest request) throws ConsoleException {
+        if (cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "the webhook needs this release on every node; finish the upgrade first (\"xmpp cluster status\")");
+        }
+        URI url = url(request.argument(0));
+        ReadBarrier.await(cluster, request);
+        CallWebhook earlier = CallWebhook.of(cluster.tables());
+        CallWebhook webhook =
+                new CallWebhook(url, earlier == null || request.has("--new-secret") ? newSecret() : earlier.secret());
+        Await.appliedEverywhere(cluster, webhook.save(cluster.tables()));
+        if (url.toString().startsWith("http:")) {
+            request.progress("this URL does not use TLS, so the names of participants cross the network unencrypted");
+        }
+        return webhook;
+    }
+
+    private static URI url(String text) throws ConsoleException {
+        String rule =
+                "the URL must look like https://billing.example.com/calls, with special characters percent-encoded, and have at most "
+                        + MAX_URL_CHARS + " characters; nothing was changed";
+        if (text.length() > MAX_URL_CHARS) {
+            throw new ConsoleException(rule);
+        }
+        try {
+            URI url = URI.create(IdnConverter.url(text));
+            WebhookUrl.of(url); // The result is unused; the call throws if the URL is invalid.
+            return url;
+        } catch (IllegalArgumentException invalid) {
+            throw new ConsoleException(
+                    rule); // The cause is omitted, because it quotes a URL that may contain a password.
+        }
+    }
+
+    private String newSecret() {
+        byte[] secret = new byte[SECRET_BYTES];
+        random.nextBytes(secret);
+        return HexFormat.of().formatHex(secret);
+    }
+
+    private CallWebhook existingWebhook(ConsoleRequest request) throws ConsoleException {
+        ReadBarrier.await(cluster, request);
+        CallWebhook webhook = CallWebhook.of(cluster.tables());
+        if (webhook == null) {
+            throw new ConsoleException(
+                    ErrorCategory.MISSING, "there is no webhook; set one with \"call webhook set <url>\"");
+        }
+        return webhook;
+    }
+
+    private Confirmation testWebhook(ConsoleRequest request) throws ConsoleException {
+        CallWebhook webhook = existingWebhook(request);
+        Await.local(
+                new CallWebhookSender(cluster, history, stores.clock()).post(webhook, List.of()),
+                Await.CHANGE_TIMEOUT,
+                "this node is too busy to send the request");
+        return Confirmation.of(webhook + " has accepted the request");
+    }
+
+    private Confirmation deleteWebhook(ConsoleRequest request) throws ConsoleException {
+        CallWebhook webhook = existingWebhook(request);
+        DataLossGuard.check(
+                cluster, request, () -> DataLoss.of(undelivered(), "undelivered event", "undelivered events"));
+        Await.appliedEverywhere(cluster, CallWebhook.delete(cluster.tables()));
+        Await.appliedEverywhere(cluster, history.delete(CallHistoryStore.UNDELIVERED, Long.MAX_VALUE));
+        return Confirmation.of("events are no longer posted to " + webhook);
+    }
+}
