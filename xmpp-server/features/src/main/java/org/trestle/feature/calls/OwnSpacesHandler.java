@@ -82,7 +82,7 @@ final class OwnSpacesHandler {
             request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "you have no such space"));
             return;
         }
-        AdmissionGrants grants = new AdmissionGrants(space, policy.get(), space.admitsNonMembers());
+        AdmissionGrants grants = new AdmissionGrants(space, policy.get(), space.admitsNonMembers(), false);
         Element.Builder invitation = grants.invitation();
         if (grants.link() != null) {
             String link = Objects.requireNonNullElse(request.element().attribute("origin"), "") + space.linkPath();
@@ -172,7 +172,8 @@ final class OwnSpacesHandler {
                     .attribute("path", space.linkPath())
                     .attribute(
                             "link-works",
-                            String.valueOf(new AdmissionGrants(space, rules, space.admitsNonMembers()).link() != null))
+                            String.valueOf(
+                                    new AdmissionGrants(space, rules, space.admitsNonMembers(), false).link() != null))
                     .attribute("guests", String.valueOf(space.admitsNonMembers()))
                     .attribute("waiting-room", String.valueOf(space.hasWaitingRoom()))
                     .attribute("admit-users", String.valueOf(space.admitsUsers()))

@@ -13,12 +13,14 @@ import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceException;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.feature.calls.space.SpaceAccessEditor;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The stores behind the commands and the HTTP APIs for spaces and calls. Thread-safe. */
 public record MeetingSpaceAndCallStores(
         Cluster cluster,
         MeetingSpaceStore spaces,
+        SpaceAccessEditor access,
         LiveCallStore calls,
         GuestPolicyStore policy,
         GuestJoinLinkBuilder links,
@@ -36,6 +38,7 @@ public record MeetingSpaceAndCallStores(
         return new MeetingSpaceAndCallStores(
                 cluster,
                 new MeetingSpaceStore(cluster.tables(), random),
+                new SpaceAccessEditor(cluster, random),
                 new LiveCallStore(cluster, clock, random),
                 policy,
                 new GuestJoinLinkBuilder(policy, defaultOrigin),

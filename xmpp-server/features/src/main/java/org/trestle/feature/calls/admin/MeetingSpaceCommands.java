@@ -55,6 +55,16 @@ public final class MeetingSpaceCommands implements Subsystem {
             return space.get(field);
         }
 
+        /** Returns the call IDs of the access methods, or the UUID of one without. Returns null if there are none. */
+        @Nullable
+        List<String> accessMethods() {
+            return space.accessMethods().isEmpty()
+                    ? null
+                    : space.accessMethods().stream()
+                            .map(method -> method.values().getOrDefault(MeetingSpaceField.CALL_ID, method.id()))
+                            .toList();
+        }
+
         @Nullable
         String secret(MeetingSpaceField field) {
             return link == null ? null : space.get(field);
@@ -98,6 +108,14 @@ public final class MeetingSpaceCommands implements Subsystem {
                     "admitUsers",
                     OutputSchema.FLAG,
                     view -> view.space().admitsUsers() ? Boolean.TRUE : null)
+            .optional(
+                    "Members",
+                    "members",
+                    OutputSchema.list(OutputSchema.TEXT),
+                    view -> view.space().members().isEmpty()
+                            ? null
+                            : view.space().members())
+            .optional("Access methods", "accessMethods", OutputSchema.list(OutputSchema.TEXT), SpaceView::accessMethods)
             .optional("Participants", "participants", OutputSchema.NUMBER, view -> participants(view.call()))
             .optional("secret", OutputSchema.TEXT, view -> view.secret(MeetingSpaceField.SECRET))
             .optional("Join link", "link", OutputSchema.TEXT, SpaceView::link);

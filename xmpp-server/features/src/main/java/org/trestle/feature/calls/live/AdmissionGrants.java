@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.keys.Hmac;
+import org.trestle.feature.calls.space.AccessMethod;
 import org.trestle.feature.calls.space.GuestPolicy;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
@@ -20,13 +21,19 @@ import org.trestle.protocol.xml.Element;
  * seats and guest accounts record the grant from which they came, and end when the space no longer has that grant. Each
  * method returns null if its way is closed.
  *
- * @param admitsNonMembers whether anyone other than the owner may join now
+ * @param admitsNonMembers whether anyone other than the owner and the members may join now
+ * @param admitsMembers whether the space has members, and these may join now
  */
-public record AdmissionGrants(MeetingSpace space, GuestPolicy policy, boolean admitsNonMembers) {
+public record AdmissionGrants(MeetingSpace space, GuestPolicy policy, boolean admitsNonMembers, boolean admitsMembers) {
     private static final int FINGERPRINT_BYTES = 8;
 
     public static AdmissionGrants of(MeetingSpaceStore spaces, MeetingSpace space, GuestPolicy policy) {
-        return new AdmissionGrants(space, policy, space.admitsNonMembers() && !spaces.isSuspended(space));
+        boolean open = !spaces.isSuspended(space);
+        return new AdmissionGrants(
+                space,
+                policy,
+                open && space.admitsNonMembers(),
+                open && !space.members().isEmpty());
     }
 
     public @Nullable String owner() {
@@ -46,6 +53,12 @@ public record AdmissionGrants(MeetingSpace space, GuestPolicy policy, boolean ad
         return space.isOwnedBy(account) ? owner() : ownerGroup();
     }
 
+    /** Returns the grant that all members of the space share. */
+    @Nullable
+    String member() {
+        return admitsMembers ? fingerprint("member", "") : null;
+    }
+
     public @Nullable String link() {
         return admitsNonMembers && policy.allowWeblinkAccess()
                 ? fingerprint("link", String.valueOf(space.get(MeetingSpaceField.SECRET)))
@@ -63,7 +76,9 @@ public record AdmissionGrants(MeetingSpace space, GuestPolicy policy, boolean ad
     }
 
     public List<String> all() {
-        return Stream.of(owner(), ownerGroup(), link(), userByCallId(), guestByCallId())
+        return Stream.concat(
+                        Stream.of(owner(), ownerGroup(), member(), link(), userByCallId(), guestByCallId()),
+                        space.accessMethods().stream().flatMap(this::through))
                 .filter(Objects::nonNull)
                 .toList();
     }
@@ -76,6 +91,13 @@ public record AdmissionGrants(MeetingSpace space, GuestPolicy policy, boolean ad
                 .attribute("path", link() == null ? null : space.linkPath())
                 .attribute("call", byCallId ? space.get(MeetingSpaceField.CALL_ID) : null)
                 .attribute("passcode", byCallId ? space.get(MeetingSpaceField.PASSCODE) : null);
+    }
+
+    private Stream<@Nullable String> through(AccessMethod method) {
+        AdmissionGrants way = new AdmissionGrants(space.through(method), policy, admitsNonMembers, false);
+        return method.get(MeetingSpaceField.CALL_ID) == null
+                ? Stream.of(way.link())
+                : Stream.of(way.link(), way.userByCallId(), way.guestByCallId());
     }
 
     private @Nullable String byCallId(String way) {

@@ -107,29 +107,45 @@ public final class CallAdmission {
         if (user != null && isOwner(space, user)) {
             return null;
         }
-        if (!space.admitsNonMembers()) {
-            return "the space admits only its owner";
+        boolean member = user != null && space.members().contains(user);
+        if (!member && !space.admitsNonMembers()) {
+            return "the space admits only its owner" + (space.members().isEmpty() ? "" : " and its members");
         }
         if (spaces.isSuspended(space)) {
             return "the user who has created the space is disabled or suspended";
         }
+        if (member) {
+            return null;
+        }
+        MeetingSpace entrance = entrance(space, credentials);
         GuestPolicy rules = policy.get();
         if (!credentials.secret().isEmpty()) {
             if (!rules.allowWeblinkAccess()) {
                 return "joining by link is turned off (\"space policy\")";
             }
-            return space.matches(MeetingSpaceField.SECRET, credentials.secret())
+            return entrance.matches(MeetingSpaceField.SECRET, credentials.secret())
                     ? null
                     : "the secret in the link is wrong or has been replaced";
         }
         if (user == null && !(rules.allowsIdEntry() && rules.resolveCoSpaceCallIds())) {
             return "joining by call ID is turned off (\"space policy\")";
         }
-        if (space.get(MeetingSpaceField.PASSCODE) == null
-                || space.matches(MeetingSpaceField.PASSCODE, credentials.passcode())) {
+        if (entrance.get(MeetingSpaceField.PASSCODE) == null
+                || entrance.matches(MeetingSpaceField.PASSCODE, credentials.passcode())) {
             return null;
         }
         return "the passcode was " + (credentials.passcode().isEmpty() ? "missing" : "wrong");
+    }
+
+    /** Returns the space with the credentials of the access method that a link or a call ID selects, if it selects one. */
+    private static MeetingSpace entrance(MeetingSpace space, JoinCredentials credentials) {
+        return space.accessMethods().stream()
+                .map(space::through)
+                .filter(way -> credentials.secret().isEmpty()
+                        ? way.matches(MeetingSpaceField.CALL_ID, credentials.id())
+                        : way.matches(MeetingSpaceField.SECRET, credentials.secret()))
+                .findFirst()
+                .orElse(space);
     }
 
     /**
@@ -137,10 +153,12 @@ public final class CallAdmission {
      * {@link #objection}. If the policy has changed in between, the result is a grant that no space has.
      */
     public String grant(MeetingSpace space, JoinCredentials credentials, @Nullable String user) {
-        AdmissionGrants grants = AdmissionGrants.of(spaces, space, policy.get());
+        AdmissionGrants grants = AdmissionGrants.of(spaces, entrance(space, credentials), policy.get());
         String grant;
         if (user != null && isOwner(space, user)) {
             grant = grants.ofOwner(user);
+        } else if (user != null && space.members().contains(user)) {
+            grant = grants.member();
         } else if (!credentials.secret().isEmpty()) {
             grant = grants.link();
         } else {
@@ -223,6 +241,9 @@ public final class CallAdmission {
         }
         if (old.grant().equals(grants.ownerGroup())) {
             return null; // The account has left the group.
+        }
+        if (old.grant().equals(grants.member()) && !space.members().contains(old.account())) {
+            return null;
         }
         boolean valid =
                 old.grant().isEmpty() ? grants.admitsNonMembers() : grants.all().contains(old.grant());

@@ -4,6 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -12,13 +14,52 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id a UUID that never changes
  * @param values the fields that are set
+ * @param members the accounts that may join without the passcode, even if the space admits no guests
  */
-public record MeetingSpace(String id, Map<MeetingSpaceField, String> values) {
+public record MeetingSpace(
+        String id, Map<MeetingSpaceField, String> values, List<AccessMethod> accessMethods, List<String> members) {
+    /** Creates a space without access methods and members. */
+    public MeetingSpace(String id, Map<MeetingSpaceField, String> values) {
+        this(id, values, List.of(), List.of());
+    }
+
     public MeetingSpace {
+        accessMethods = List.copyOf(accessMethods);
+        members = List.copyOf(members);
         Map<MeetingSpaceField, String> ordered = new EnumMap<>(MeetingSpaceField.class);
         ordered.putAll(values);
         ordered.values().removeIf(String::isEmpty);
         values = Collections.unmodifiableMap(ordered);
+    }
+
+    MeetingSpace withValues(Map<MeetingSpaceField, String> value) {
+        return new MeetingSpace(id, value, accessMethods, members);
+    }
+
+    MeetingSpace withAccessMethods(List<AccessMethod> value) {
+        return new MeetingSpace(id, values, value, members);
+    }
+
+    MeetingSpace withMembers(List<String> value) {
+        return new MeetingSpace(id, values, accessMethods, value);
+    }
+
+    /** Returns the access method with this ID, or null. */
+    public @Nullable AccessMethod accessMethod(String methodId) {
+        return accessMethods.stream()
+                .filter(method -> method.id().equals(methodId))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Returns this space with the call ID, the passcode and the link of an access method in place of its own. */
+    public MeetingSpace through(AccessMethod method) {
+        Map<MeetingSpaceField, String> replaced = new HashMap<>(values);
+        for (MeetingSpaceField field :
+                List.of(MeetingSpaceField.CALL_ID, MeetingSpaceField.PASSCODE, MeetingSpaceField.SECRET)) {
+            replaced.put(field, method.values().getOrDefault(field, ""));
+        }
+        return new MeetingSpace(id, replaced, List.of(), members);
     }
 
     /** Returns the value of a field, or null if it is not set. */
@@ -41,7 +82,7 @@ public record MeetingSpace(String id, Map<MeetingSpaceField, String> values) {
         return values.getOrDefault(MeetingSpaceField.CALL_ID, id);
     }
 
-    /** Returns whether anyone other than the owner may join. */
+    /** Returns whether anyone other than the owner and the members may join. */
     public boolean admitsNonMembers() {
         return !"false".equals(get(MeetingSpaceField.NON_MEMBER_ACCESS));
     }

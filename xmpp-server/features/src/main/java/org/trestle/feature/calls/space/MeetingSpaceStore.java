@@ -1,5 +1,8 @@
 package org.trestle.feature.calls.space;
 
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -9,9 +12,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,7 +44,7 @@ public final class MeetingSpaceStore {
 
     private static final Logger log = LoggerFactory.getLogger(MeetingSpaceStore.class);
     private static final String INDEX = "space-addresses";
-    private static final String USERS = "users";
+    static final String USERS = "users";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int SECRET_BYTES = 16;
     private static final int CALL_ID_DIGITS = 9;
@@ -194,13 +199,14 @@ public final class MeetingSpaceStore {
 
     /**
      * Unsets the owner of each space whose owner is a deleted account, so that a later account with the same name does
-     * not inherit the space. A space that the account has created itself is deleted.
+     * not inherit the space. A space that the account has created itself is deleted. Its memberships end too.
      */
     public CompletionStage<Void> removeOwners(Predicate<String> deleted) {
         List<CompletableFuture<?>> changes = new ArrayList<>();
         tables.batch(() -> {
             for (MeetingSpace listed : list()) {
-                if (hasDeletedOwner(listed, deleted)) {
+                if (hasDeletedOwner(listed, deleted)
+                        || listed.members().stream().anyMatch(deleted)) {
                     changes.add(update(() -> {
                                 Row row = existing(listed.id());
                                 MeetingSpace space = readable(row);
@@ -210,7 +216,10 @@ public final class MeetingSpaceStore {
                                 Map<MeetingSpaceField, String> unset = hasDeletedOwner(space, deleted)
                                         ? Map.of(MeetingSpaceField.OWNER_JID, "")
                                         : Map.of();
-                                return write(space, row.version(), unset, Generate.NOTHING, Guard.NONE);
+                                MeetingSpace rest = space.withMembers(space.members().stream()
+                                        .filter(deleted.negate())
+                                        .toList());
+                                return write(rest, row.version(), unset, Generate.NOTHING, Guard.NONE);
                             })
                             .toCompletableFuture());
                 }
@@ -263,13 +272,28 @@ public final class MeetingSpaceStore {
             values.computeIfAbsent(MeetingSpaceField.CALL_ID, field -> unusedCallId());
         }
         if (generate.newSecret() || !values.containsKey(MeetingSpaceField.SECRET)) {
-            byte[] secret = new byte[SECRET_BYTES];
-            random.nextBytes(secret);
-            values.put(
-                    MeetingSpaceField.SECRET,
-                    Base64.getUrlEncoder().withoutPadding().encodeToString(secret));
+            values.put(MeetingSpaceField.SECRET, newSecret());
         }
-        MeetingSpace after = new MeetingSpace(before.id(), values);
+        return replacement(change, before, before.withValues(values), version);
+    }
+
+    String newSecret() {
+        byte[] secret = new byte[SECRET_BYTES];
+        random.nextBytes(secret);
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(secret);
+    }
+
+    /** Replaces a space with the result of a function, which may refuse with {@link MeetingSpaceException}. */
+    CompletionStage<MeetingSpace> replace(String id, UnaryOperator<MeetingSpace> edit) {
+        return update(() -> {
+            Row row = existing(id);
+            MeetingSpace before = readable(row);
+            return replacement(Change.of(), before, edit.apply(before), row.version());
+        });
+    }
+
+    private Plan<MeetingSpace> replacement(
+            Change.Builder change, MeetingSpace before, MeetingSpace after, long version) {
         change.put(TABLE, after.id(), encode(after), version);
         updateIndex(change, before, after);
         return new Plan<>(change.build(), after);
@@ -284,11 +308,12 @@ public final class MeetingSpaceStore {
                 return;
             }
             if (tables.get(INDEX, key) != null) {
+                String value = key.substring(key.indexOf('/') + 1);
                 throw new MeetingSpaceException(
                         ErrorCategory.CONFLICT,
                         field.apiName(),
-                        "another space has the " + field.label() + " " + after.get(field) + " (\"space show "
-                                + after.get(field) + "\"); nothing was changed");
+                        "another space has the " + field.label() + " " + value + " (\"space show " + value
+                                + "\"); nothing was changed");
             }
             change.put(INDEX, key, FORMAT.write(out -> out.writeUTF(after.id())), Change.ABSENT);
         });
@@ -303,6 +328,18 @@ public final class MeetingSpaceStore {
                 keys.putIfAbsent(indexKey(field, value), field);
             }
         }
+        for (AccessMethod method : space.accessMethods()) {
+            for (MeetingSpaceField field : List.of(MeetingSpaceField.URI, MeetingSpaceField.CALL_ID)) {
+                String value = method.get(field);
+                if (value != null && keys.putIfAbsent(indexKey(field, value), field) != null) {
+                    throw new MeetingSpaceException(
+                            ErrorCategory.CONFLICT,
+                            field.apiName(),
+                            "the space or one of its access methods already has the " + field.label() + " " + value
+                                    + "; nothing was changed");
+                }
+            }
+        }
         return keys;
     }
 
@@ -310,7 +347,7 @@ public final class MeetingSpaceStore {
         return (field == MeetingSpaceField.CALL_ID ? "call/" : "uri/") + value;
     }
 
-    private String unusedCallId() {
+    String unusedCallId() {
         while (true) {
             StringBuilder id = new StringBuilder().append(1 + random.nextInt(9));
             while (id.length() < CALL_ID_DIGITS) {
@@ -343,14 +380,44 @@ public final class MeetingSpaceStore {
         return space;
     }
 
+    /** A space without access methods and members has the encoding of earlier releases. */
     static byte[] encode(MeetingSpace space) {
         return FORMAT.write(out -> {
-            out.writeInt(space.values().size());
-            for (Map.Entry<MeetingSpaceField, String> value : space.values().entrySet()) {
-                out.writeUTF(value.getKey().apiName());
-                out.writeUTF(value.getValue());
+            writeValues(out, space.values());
+            if (space.accessMethods().isEmpty() && space.members().isEmpty()) {
+                return;
+            }
+            out.writeInt(space.accessMethods().size());
+            for (AccessMethod method : space.accessMethods()) {
+                out.writeUTF(method.id());
+                writeValues(out, method.values());
+                out.writeUTF(method.scope());
+            }
+            out.writeInt(space.members().size());
+            for (String member : space.members()) {
+                out.writeUTF(member);
             }
         });
+    }
+
+    private static void writeValues(DataOutputStream out, Map<MeetingSpaceField, String> values) throws IOException {
+        out.writeInt(values.size());
+        for (Map.Entry<MeetingSpaceField, String> value : new TreeMap<>(values).entrySet()) {
+            out.writeUTF(value.getKey().apiName());
+            out.writeUTF(value.getValue());
+        }
+    }
+
+    private static Map<MeetingSpaceField, String> readValues(DataInputStream in) throws IOException {
+        Map<MeetingSpaceField, String> values = new EnumMap<>(MeetingSpaceField.class);
+        for (int left = in.readInt(); left > 0; left--) {
+            MeetingSpaceField field = MeetingSpaceField.of(in.readUTF());
+            String value = in.readUTF();
+            if (field != null) {
+                values.put(field, value);
+            }
+        }
+        return values;
     }
 
     /** Decodes a row and ignores fields that only a later version knows. */
@@ -360,15 +427,18 @@ public final class MeetingSpaceStore {
         }
         try {
             return FORMAT.read(row.value(), in -> {
-                Map<MeetingSpaceField, String> values = new EnumMap<>(MeetingSpaceField.class);
-                for (int left = in.readInt(); left > 0; left--) {
-                    MeetingSpaceField field = MeetingSpaceField.of(in.readUTF());
-                    String value = in.readUTF();
-                    if (field != null) {
-                        values.put(field, value);
+                Map<MeetingSpaceField, String> values = readValues(in);
+                List<AccessMethod> methods = new ArrayList<>();
+                List<String> members = new ArrayList<>();
+                if (in.available() > 0) {
+                    for (int left = in.readInt(); left > 0; left--) {
+                        methods.add(new AccessMethod(in.readUTF(), readValues(in), in.readUTF()));
+                    }
+                    for (int left = in.readInt(); left > 0; left--) {
+                        members.add(in.readUTF());
                     }
                 }
-                return new MeetingSpace(row.key(), values);
+                return new MeetingSpace(row.key(), values, methods, members);
             });
         } catch (UnreadableDataException unreadable) {
             log.warn("{}", unreadable.about("the row of the space " + row.key()));

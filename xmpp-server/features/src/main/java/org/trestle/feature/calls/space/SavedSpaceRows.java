@@ -18,21 +18,38 @@ public final class SavedSpaceRows {
         return space == null ? row.key() : space.joinId();
     }
 
-    /** Returns the saved space with the current link secret and passcode, or null if it has them already. */
+    /** Returns the saved space with the current link secrets and passcodes, or null if it has them already. */
     public static byte @Nullable [] withSecretsOf(Row current, Row saved) {
         MeetingSpace now = MeetingSpaceStore.decode(current);
         MeetingSpace before = MeetingSpaceStore.decode(saved);
         if (now == null || before == null) {
             return null;
         }
+        MeetingSpace merged = before.withValues(withSecretsOf(now.values(), before.values()))
+                .withAccessMethods(before.accessMethods().stream()
+                        .map(method -> {
+                            AccessMethod present = now.accessMethod(method.id());
+                            return present == null
+                                    ? method
+                                    : new AccessMethod(
+                                            method.id(),
+                                            withSecretsOf(present.values(), method.values()),
+                                            method.scope());
+                        })
+                        .toList());
+        return merged.equals(before) ? null : MeetingSpaceStore.encode(merged);
+    }
+
+    private static Map<MeetingSpaceField, String> withSecretsOf(
+            Map<MeetingSpaceField, String> current, Map<MeetingSpaceField, String> saved) {
         Map<MeetingSpaceField, String> values = new EnumMap<>(MeetingSpaceField.class);
-        values.putAll(before.values());
+        values.putAll(saved);
         for (MeetingSpaceField secret : List.of(MeetingSpaceField.SECRET, MeetingSpaceField.PASSCODE)) {
-            String value = now.get(secret);
+            String value = current.get(secret);
             if (value != null) {
                 values.put(secret, value);
             }
         }
-        return values.equals(before.values()) ? null : MeetingSpaceStore.encode(new MeetingSpace(before.id(), values));
+        return values;
     }
 }

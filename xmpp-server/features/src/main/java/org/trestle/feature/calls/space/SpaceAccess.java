@@ -6,7 +6,7 @@ import java.util.Map;
 import org.trestle.admin.capability.AccessGrant;
 import org.trestle.admin.capability.NodeContext;
 
-/** The access that an account has through the spaces that it owns, directly or through a group. */
+/** The access that an account has through the spaces that it owns, directly or through a group, or is a member of. */
 public final class SpaceAccess {
     private SpaceAccess() {}
 
@@ -15,6 +15,13 @@ public final class SpaceAccess {
         MeetingSpaceStore store = new MeetingSpaceStore(node.cluster().tables(), node.random());
         List<AccessGrant> grants = new ArrayList<>();
         for (MeetingSpace space : store.list()) {
+            if (space.members().contains(jid)) {
+                grants.add(new AccessGrant(
+                        AccessGrant.Kind.SPACE,
+                        space.joinId(),
+                        space.displayName() + " (member)",
+                        () -> new SpaceAccessEditor(node.cluster(), node.random()).removeMember(space.id(), jid)));
+            }
             if (!store.isOwner(space, jid)) {
                 continue;
             }

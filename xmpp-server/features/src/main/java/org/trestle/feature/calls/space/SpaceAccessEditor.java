@@ -1,0 +1,140 @@
+package org.trestle.feature.calls.space;
+
+import java.security.SecureRandom;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.error.ErrorCategory;
+import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
+import org.trestle.protocol.jid.Jid;
+
+/**
+ * Changes the access methods and the members of spaces. The returned stages fail with {@link MeetingSpaceException} or with
+ * the failure of the commit. Stateless and thread-safe.
+ */
+public final class SpaceAccessEditor {
+    /** The name under which {@code /api/v1} takes the account of a member. */
+    public static final String MEMBER_FIELD = "userJid";
+
+    /** Every heartbeat of a bridge carries the grants of all access methods of its calls. */
+    static final int MAX_ACCESS_METHODS = 8;
+
+    static final int MAX_MEMBERS = 200;
+
+    private final Cluster cluster;
+    private final MeetingSpaceStore spaces;
+    private final SecureRandom random;
+
+    public SpaceAccessEditor(Cluster cluster, SecureRandom random) {
+        this.cluster = cluster;
+        this.spaces = new MeetingSpaceStore(cluster.tables(), random);
+        this.random = random;
+    }
+
+    /** Adds an access method, and generates its link secret unless one is given. */
+    public CompletionStage<AccessMethod> addMethod(
+            String space, Map<MeetingSpaceField, String> values, String scope, Generate generate) {
+        AccessMethod empty = new AccessMethod(RandomIds.uuid(random), Map.of(), scope);
+        return spaces.replace(space, before -> {
+                    requireRoom(before.accessMethods(), MAX_ACCESS_METHODS, "access methods");
+                    return before.withAccessMethods(
+                            plus(before.accessMethods(), changed(empty, values, null, generate)));
+                })
+                .thenApply(after -> existing(after, empty.id()));
+    }
+
+    /**
+     * Updates an access method. An empty value unsets a field, and fields that are not mentioned are unchanged.
+     *
+     * @param scope null if it is unchanged
+     */
+    public CompletionStage<?> changeMethod(
+            String space,
+            String id,
+            Map<MeetingSpaceField, String> changes,
+            @Nullable String scope,
+            Generate generate) {
+        return spaces.replace(space, before -> {
+            AccessMethod method = changed(existing(before, id), changes, scope, generate);
+            return before.withAccessMethods(before.accessMethods().stream()
+                    .map(each -> each.id().equals(id) ? method : each)
+                    .toList());
+        });
+    }
+
+    public CompletionStage<?> deleteMethod(String space, String id) {
+        return spaces.replace(
+                space, before -> before.withAccessMethods(minus(before.accessMethods(), existing(before, id))));
+    }
+
+    private AccessMethod changed(
+            AccessMethod before, Map<MeetingSpaceField, String> changes, @Nullable String scope, Generate generate) {
+        Map<MeetingSpaceField, String> values = new HashMap<>(before.values());
+        changes.forEach((field, typed) -> values.put(field, field.validate(typed)));
+        values.values().removeIf(String::isEmpty);
+        if (generate.callIdIfMissing()) {
+            values.computeIfAbsent(MeetingSpaceField.CALL_ID, field -> spaces.unusedCallId());
+        }
+        if (generate.newSecret() || !values.containsKey(MeetingSpaceField.SECRET)) {
+            values.put(MeetingSpaceField.SECRET, spaces.newSecret());
+        }
+        return new AccessMethod(before.id(), values, scope == null ? before.scope() : scope);
+    }
+
+    private static AccessMethod existing(MeetingSpace space, String id) {
+        AccessMethod method = space.accessMethod(id);
+        if (method == null) {
+            throw new MeetingSpaceException(ErrorCategory.MISSING, "the space has no access method with this ID");
+        }
+        return method;
+    }
+
+    /** Makes an account a member unless it is one already, and completes with its normalized JID. */
+    public CompletionStage<String> addMember(String space, String typed) {
+        String account = String.valueOf(Jid.parse(typed.strip()));
+        return spaces.replace(space, before -> {
+                    if (cluster.tables().get(MeetingSpaceStore.USERS, account) == null) {
+                        throw new MeetingSpaceException(
+                                ErrorCategory.INVALID,
+                                MEMBER_FIELD,
+                                "a member must be the JID of an account; \"xmpp user list\" shows the accounts");
+                    }
+                    if (before.members().contains(account)) {
+                        return before;
+                    }
+                    requireRoom(before.members(), MAX_MEMBERS, "members");
+                    return before.withMembers(plus(before.members(), account));
+                })
+                .thenApply(after -> account);
+    }
+
+    public CompletionStage<?> removeMember(String space, String account) {
+        return spaces.replace(space, before -> before.withMembers(minus(before.members(), account)));
+    }
+
+    /** Also refuses while a node of an earlier release would drop the addition when it changes the space. */
+    private void requireRoom(List<?> items, int max, String name) {
+        if (cluster.level() < Cluster.LEVEL_CONNECTORS_AND_GRANTS) {
+            throw new MeetingSpaceException(
+                    ErrorCategory.CONFLICT,
+                    name + " need this release on every node; finish the upgrade first (\"xmpp cluster status\")");
+        }
+        if (items.size() >= max) {
+            throw new MeetingSpaceException(
+                    ErrorCategory.CONFLICT,
+                    "the space has " + max + " " + name + ", which is the limit; delete one first");
+        }
+    }
+
+    private static <T> List<T> plus(List<T> items, T item) {
+        return Stream.concat(items.stream(), Stream.of(item)).toList();
+    }
+
+    private static <T> List<T> minus(List<T> items, T item) {
+        return items.stream().filter(each -> !each.equals(item)).toList();
+    }
+}

@@ -1,0 +1,84 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.feature.calls.SpaceFixture.await;
+import static org.trestle.server.HostedSpace.PASSCODE;
+
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.trestle.feature.calls.space.AccessMethod;
+import org.trestle.feature.calls.space.MeetingSpaceField;
+import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
+import org.trestle.feature.calls.space.SpaceAccessEditor;
+import org.trestle.server.HostedSpace.Person;
+
+/** Tests whom the access methods and the memberships of a space admit, with the real node and the real call bridge. */
+@Tag("slow")
+final class SpaceAccessTest {
+    private HostedSpace hosted;
+    private SpaceAccessEditor access;
+    private String space;
+
+    @BeforeEach
+    void start() throws Exception {
+        hosted = new HostedSpace();
+        access = new SpaceAccessEditor(hosted.node, new SecureRandom());
+        space = hosted.space.id();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        hosted.close();
+    }
+
+    @Test
+    void anAccessMethodHasItsOwnCredentialsAndItsDeletionEndsOnlyItsAdmissions() throws Exception {
+        AccessMethod method = await(access.addMethod(
+                space,
+                Map.of(MeetingSpaceField.CALL_ID, "2000", MeetingSpaceField.PASSCODE, "1357"),
+                "",
+                Generate.NOTHING));
+        Person bob = hosted.person("bob");
+        Person carol = hosted.person("carol");
+        Person dan = hosted.person("dan");
+        assertEquals("not-authorized", bob.join("call='2000' passcode='2468'"));
+        assertEquals("not-authorized", bob.join("call='1000' passcode='1357'"));
+        assertEquals("joined", bob.join("call='2000' passcode='1357'"));
+        assertEquals("joined", carol.join("call='2000' secret='" + method.get(MeetingSpaceField.SECRET) + "'"));
+        assertEquals("joined", dan.join(PASSCODE));
+        assertEquals(dan.call, bob.call);
+
+        await(access.deleteMethod(space, method.id()));
+        hosted.heartbeat();
+        assertTrue(bob.received().contains("<revoked"));
+        assertTrue(carol.received().contains("<revoked"));
+        assertEquals("joined", dan.rejoin());
+        assertEquals("not-authorized", bob.join("call='2000' passcode='1357'"));
+    }
+
+    @Test
+    void aMemberJoinsAClosedSpaceWithoutThePasscode() throws Exception {
+        Person bob = hosted.person("bob");
+        Person carol = hosted.person("carol");
+        hosted.set(MeetingSpaceField.NON_MEMBER_ACCESS, "false");
+        String account = await(access.addMember(space, "bob@" + TestCluster.DOMAIN));
+        assertEquals("not-authorized", carol.join(PASSCODE));
+        assertEquals("joined", bob.join("call='1000'"));
+        assertEquals("joined", bob.rejoin());
+
+        String other = await(access.addMember(space, "carol@" + TestCluster.DOMAIN));
+        await(access.removeMember(space, account));
+        assertEquals("not-authorized", bob.rejoin());
+
+        await(hosted.spaces.removeOwners(other::equals));
+        assertEquals(
+                List.of(), Objects.requireNonNull(hosted.spaces.find(space)).members());
+    }
+}
