@@ -13,6 +13,7 @@ import org.trestle.admin.web.login.AdminAuthenticator;
 import org.trestle.auth.accounts.SshAccessStore;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.feature.calls.admin.CallsCapability;
+import org.trestle.feature.calls.live.ParticipantControl;
 import org.trestle.feature.edge.admin.EdgeService;
 import org.trestle.feature.edge.serve.EdgeTunnelSubsystem;
 import org.trestle.feature.edge.serve.TunnelledClientDispatcher;
@@ -128,6 +129,8 @@ final class AdminInterfaceWiring {
                         services.externalRelays,
                         monitoring.allAlarms,
                         CallsCapability.stores(node),
+                        new ParticipantControl(
+                                CallsCapability.stores(node).calls(), runtime.timers, services.service::sendIq),
                         runtime.timers::now),
                 services.relays,
                 monitoring.reachability.route(administrators),

@@ -61,6 +61,7 @@ import org.trestle.operations.syslog.SyslogCapability;
 import org.trestle.operations.users.UserAccessCommands;
 import org.trestle.operations.users.UserGrantCommands;
 import org.trestle.operations.users.UserSearchCommands;
+import org.trestle.operations.web.v1.ApiV1Commands;
 import org.trestle.operations.xmpp.AdminCommands;
 import org.trestle.operations.xmpp.AnonymousLoginCommands;
 import org.trestle.operations.xmpp.CallBridgeCommands;
@@ -182,6 +183,7 @@ public final class Capabilities {
                     ConnectorCapability.DECLARATION, (node, core) -> ConnectorCapability.install(node, core.nodeList)),
 
             // Keys, certificates and the network.
+            commands(ApiV1Commands::definitions, (node, core) -> new ApiV1Commands(node.cluster())),
             subsystem(SshCommands::definitions, (node, core) -> core.remote.sshCommands()),
             subsystem(PkiCommands::definitions, (node, core) -> new PkiCommands(node.settings(), core.pkiFiles)),
             subsystem(CertificateUsageCommands::definitions, (node, core) -> core.certificateUsageCommands()),

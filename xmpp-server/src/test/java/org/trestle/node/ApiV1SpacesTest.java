@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import javax.xml.xpath.XPathFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.web.api.WebCommandExecutor;
 import org.trestle.admin.web.login.TestAdminAccounts;
 import org.trestle.auth.accounts.Operator;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
 import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.LiveCall;
@@ -33,6 +35,7 @@ import org.trestle.feature.turn.external.ExternalTurnServerStore;
 import org.trestle.operations.diagnostics.alarms.AlarmCollector;
 import org.trestle.operations.web.TestHttpServer;
 import org.trestle.operations.web.v1.ApiV1Route;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.xml.sax.InputSource;
 
 /** Tests {@code coSpaces}, {@code calls} and {@code webBridges}, and the error format of {@code /api/v1}. */
@@ -63,6 +66,7 @@ final class ApiV1SpacesTest {
                 new ExternalTurnServerStore(node.cluster().tables()),
                 new AlarmCollector(node.alarms, node.cluster()),
                 services,
+                FakeCalls.control(services),
                 () -> Instant.EPOCH);
         server = new TestHttpServer(new ApiV1Route(parts, accounts.administrators, executor));
     }
@@ -190,6 +194,124 @@ final class ApiV1SpacesTest {
     }
 
     @Test
+    void onlyANewClusterHasThePageSizesOfCiscoMeetingServer() throws Exception {
+        for (int i = 0; i < 21; i++) {
+            create(SPACES, "");
+        }
+        ClusterWideSetting.DOMAIN.set(node.cluster().tables(), "earlier.example.com");
+        ClusterWideSetting.CISCO_PAGE_SIZES.set(node.cluster().tables(), null);
+        node.settings().domain("example.com");
+        assertEquals("21", read(SPACES, "count(/*/*)"));
+
+        ClusterWideSetting.DOMAIN.set(node.cluster().tables(), null);
+        node.settings().domain("example.com");
+        assertEquals("21 20", read(SPACES + "?limit=100", "concat(/*/@total, ' ', count(/*/*))"));
+        assertEquals("1", read(SPACES + "?offset=20&limit=", "count(/*/*)"));
+    }
+
+    @Test
+    void toleratesSloppyRequestsButIgnoresNoFilter() throws Exception {
+        connectBridge();
+        String space = id(create("//API/v1//cospaces/", "NAME=Board&callid=1234&Tenant="));
+        create(CALLS, "cospace=" + space);
+        create(CALLS, "cospace=" + id(create(SPACES, "")));
+
+        assertEquals("1 Board", read(CALLS + "?coSpacefilter=" + space + "&_=17", "concat(/*/@total, ' ', //name)"));
+        assertEquals("1", read(SPACES + "?Filter=1234", "/*/@total"));
+        assertEquals("0", read("/api/v1/turnServers?TENANTFILTER=t", "/*/@total"));
+        for (String filter : List.of("usageFilter", "name", "callId")) {
+            assertEquals("400 parameterError " + filter, failure(send("GET", SPACES + "?" + filter + "=x", "")));
+        }
+        assertEquals("400 parameterError filter", failure(send("GET", SPACES + "?filter=a&FILTER=b", "")));
+        assertEquals("400 parameterError name", failure(send("POST", SPACES, "name=a&Name=b")));
+        assertEquals(
+                200,
+                server.get(
+                                CALLS,
+                                "Authorization",
+                                TestAdminAccounts.basic(credentials).replace(" ", ""))
+                        .statusCode());
+    }
+
+    @Test
+    void listsMutesAndRemovesParticipants() throws Exception {
+        connectBridge();
+        String space = id(create(SPACES, "name=Board"));
+        String call = create(CALLS, "coSpace=" + space);
+        List<LiveCall.Member> members = Stream.of("alice", "bob", "carol")
+                .map(name -> new LiveCall.Member(
+                        name + "@example.com", name, false, new LiveCall.Connection(name, Instant.EPOCH, true, false)))
+                .toList();
+        services.calls()
+                .update(
+                        Objects.requireNonNull(services.calls().inSpace(space)),
+                        live -> live.withMembers(members, Instant.EPOCH.minusSeconds(7)));
+
+        assertEquals("3 true", read("/api/v1/system/status", "concat(/status/callLegsActive, ' ', /status/activated)"));
+        assertEquals("3", read(call + "/callLegs", "/callLegs/@total"));
+        String bob = read("/api/v1/participants?filter=BOB", "/participants[@total=1]/participant/@id");
+        String leg = "/api/v1/callLegs/" + read("/api/v1/participants/" + bob + "/callLegs", "//callLeg/@id");
+        assertEquals(id(leg), read("/api/v1/callLegs?participantFilter=" + bob, "/*[@total=1]/callLeg/@id"));
+        assertEquals(
+                "bob@example.com false true 7",
+                read(leg, "concat(//remoteParty, ' ', //rxAudioMute, ' ', //rxVideoMute, ' ', //durationSeconds)"));
+
+        succeed("PUT", leg, "rxAudioMute=true");
+        assertEquals("true", read(leg, "//rxAudioMute"));
+        assertEquals("400 parameterError rxAudioMute", failure(send("PUT", leg, "rxAudioMute=false")));
+        assertEquals("400 parameterError txAudioMute", failure(send("PUT", leg, "txAudioMute=true")));
+        assertEquals(
+                "400 parameterError filterIds",
+                failure(send("PUT", call + "/participants/*?filterIds=" + bob, "rxAudioMute=true")));
+        succeed("PUT", call + "/participants/*", "rxAudioMute=on");
+        assertTrue(services.calls().list().get(0).members().stream()
+                .noneMatch(member -> member.connection().audio()));
+
+        succeed("DELETE", leg, "");
+        assertEquals("404 callLegDoesNotExist", failure(send("GET", leg, "")));
+        assertEquals("404 participantDoesNotExist", failure(send("DELETE", "/api/v1/participants/" + bob, "")));
+        assertEquals("2", read(call + "/participants", "/*/@total"));
+    }
+
+    @Test
+    void managesAccessMethodsAndMembers() throws Exception {
+        String space = create(SPACES, "name=Board&callId=1000");
+        assertEquals("409 invalidOperation", failure(send("POST", space + "/accessMethods", "")));
+        node.level = Cluster.LEVEL_CONNECTORS_AND_GRANTS;
+        String method = create(space + "/accessMethods", "name=Press&callId=2000&passcode=hidden1&scope=Private");
+        assertEquals("400 duplicateCoSpaceId", failure(send("POST", space + "/accessMethods", "callId=1000")));
+        assertEquals("400 duplicateCoSpaceId", failure(send("POST", SPACES, "callId=2000")));
+        assertEquals("400 parameterError callLegProfile", failure(send("PUT", method, "callLegProfile=host")));
+        succeed("PUT", method, "callId=2001");
+        succeed("PUT", space, "name=Directors");
+        assertEquals("2001 hidden1 private", read(method, "concat(//callId, ' ', //passcode, ' ', //scope)"));
+        create(SPACES, "callId=2000");
+
+        node.settings().domain("example.com");
+        node.accounts()
+                .add("alice@example.com", "secret", false)
+                .toCompletableFuture()
+                .join();
+        String member = create(space + "/coSpaceUsers", "userJid=Alice%40example.com&canDestroy=false");
+        assertEquals(member, create(space + "/coSpaceUsers", "userJid=alice%40example.com"));
+        assertEquals("alice@example.com", read(space + "/coSpaceUsers", "/*[@total=1]//userJid"));
+        assertEquals("400 parameterError userJid", failure(send("POST", space + "/coSpaceUsers", "userJid=nobody")));
+        assertEquals(
+                "400 parameterError canDestroy",
+                failure(send("POST", space + "/coSpaceUsers", "userJid=alice%40example.com&canDestroy=true")));
+        succeed("DELETE", member, "");
+        assertEquals("404 coSpaceUserDoesNotExist", failure(send("GET", member, "")));
+
+        accounts.operator("auditor", Operator.Role.AUDIT);
+        credentials = "auditor:secret";
+        assertEquals("1 0", read(space + "/accessMethods", "concat(/*/@total, ' ', count(//passcode|//secret))"));
+        credentials = "admin:secret";
+        succeed("DELETE", method, "");
+        assertEquals("404 accessMethodDoesNotExist", failure(send("GET", method, "")));
+        create(SPACES, "callId=2001");
+    }
+
+    @Test
     void auditAccountsSeeNoSecretsAndChangeNothing() throws Exception {
         String space = create(SPACES, "name=Board&passcode=hidden1&secret=hidden-secret");
         accounts.operator("auditor", Operator.Role.AUDIT);
@@ -249,7 +371,7 @@ final class ApiV1SpacesTest {
                 "https://join.example.com false true",
                 read(bridge, "concat(//url, ' ', //showSignIn, ' ', //allowWeblinkAccess)"));
         assertEquals("400 parameterError url", failure(send("PUT", bridge, "url=javascript:alert(1)")));
-        assertEquals("400 parameterError showSignin", failure(send("PUT", bridge, "showSignin=true")));
+        assertEquals("400 parameterError signIn", failure(send("PUT", bridge, "signIn=true")));
         assertEquals("404 webBridgeDoesNotExist", failure(send("GET", WEB_BRIDGES + "/other", "")));
         assertEquals("405 invalidOperation", failure(send("DELETE", bridge, "")));
         assertEquals("connectionFailure", read(bridge + "/status", "/webBridge/status"));
@@ -259,8 +381,7 @@ final class ApiV1SpacesTest {
 
     @Test
     void malformedRequestsGetFailureDetails() throws Exception {
-        for (String path :
-                List.of("/api/v1", "/api/v1/", "/api/v1//", SPACES + "/id/accessMethods", "/api/v1/system")) {
+        for (String path : List.of("/api/v1", "/api/v1/", "/api/v1//", SPACES + "/id/messages", "/api/v1/system")) {
             assertEquals("404 unrecognizedObject", failure(send("GET", path, "")), path);
         }
         String undecodable = server.sendRaw("GET " + SPACES + "/%zz HTTP/1.1\r\nHost: localhost\r\n\r\n");

@@ -66,6 +66,7 @@ final class ApiV1Test {
                 relays,
                 new AlarmCollector(node.alarms, node.cluster()),
                 node.spaces(),
+                FakeCalls.control(node.spaces()),
                 () -> NOW);
         httpServer = new TestHttpServer(new ApiV1Route(parts, adminAccounts.administrators, executor));
     }

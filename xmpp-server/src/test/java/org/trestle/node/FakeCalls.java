@@ -1,11 +1,14 @@
 package org.trestle.node;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
 import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
+import org.trestle.feature.calls.live.ParticipantControl;
 import org.trestle.feature.calls.quality.ParticipantQuality;
 import org.trestle.feature.calls.quality.QualityReport;
 import org.trestle.feature.calls.space.MeetingSpace;
@@ -62,5 +65,29 @@ final class FakeCalls {
                         sender.name(),
                         "198.51.100." + (member + 7)),
                 QualityReport.parse(Element.parse("<report xmlns='urn:test' call='c@cb1' " + attributes + "/>")));
+    }
+
+    /** Returns a control whose bridge obeys at once, and reports the effect. */
+    static ParticipantControl control(MeetingSpaceAndCallStores services) {
+        LiveCallStore calls = services.calls();
+        return new ParticipantControl(calls, new FrozenTimers(), (bridge, request) -> {
+            calls.update(Objects.requireNonNull(calls.find(String.valueOf(request.attribute("call")))), call -> {
+                List<LiveCall.Member> members = new ArrayList<>();
+                for (LiveCall.Member member : call.members()) {
+                    LiveCall.Connection was = member.connection();
+                    if (!was.nickname().equals(request.attribute("nickname"))) {
+                        members.add(member);
+                    } else if ("mute".equals(request.attribute("action"))) {
+                        members.add(new LiveCall.Member(
+                                member.account(),
+                                member.name(),
+                                member.owner(),
+                                new LiveCall.Connection(was.nickname(), was.joined(), false, was.video())));
+                    }
+                }
+                return call.withMembers(members, services.clock().instant());
+            });
+            return new CompletableFuture<>();
+        });
     }
 }

@@ -56,6 +56,7 @@ final class HostileWebClientsTest {
                 new ExternalTurnServerStore(node.cluster().tables()),
                 new AlarmCollector(node.alarms, node.cluster()),
                 node.spaces(),
+                FakeCalls.control(node.spaces()),
                 () -> Instant.EPOCH);
         server = new TestHttpServer(
                 new HttpLimits(100, 100, 8192, 8192, 1 << 20, Duration.ofMinutes(5), Duration.ofMinutes(5)),

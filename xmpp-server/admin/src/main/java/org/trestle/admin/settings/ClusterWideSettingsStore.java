@@ -39,7 +39,7 @@ public final class ClusterWideSettingsStore {
 
     /** Makes {@code domain} the primary domain. The previous primary domain is no longer served. */
     public CompletionStage<Tables.Outcome> domain(String domain) {
-        Change.Builder change = ClusterWideSetting.DOMAIN.put(Change.of(), domain);
+        Change.Builder change = putDomain(Change.of(), domain);
         String former = domain();
         if (former != null && !former.equals(domain)) {
             addRemoval(change, former);
@@ -61,8 +61,16 @@ public final class ClusterWideSettingsStore {
             }
         }
         if (domain() == null) {
-            ClusterWideSetting.DOMAIN.put(change, domains.get(0));
+            putDomain(change, domains.get(0));
         }
+    }
+
+    /** A cluster without a domain has not been used yet, so it also gets the defaults that an upgrade must not change. */
+    private Change.Builder putDomain(Change.Builder change, String domain) {
+        if (domain() == null) {
+            ClusterWideSetting.CISCO_PAGE_SIZES.put(change, true);
+        }
+        return ClusterWideSetting.DOMAIN.put(change, domain);
     }
 
     /** Returns the sorted names of all served domains. */

@@ -46,6 +46,12 @@ public record ClusterWideSetting<T>(String name, Function<String, @Nullable T> r
     /** Whether message archives (XEP-0313) are turned off. They are on if the row is absent. */
     public static final ClusterWideSetting<Boolean> ARCHIVES_OFF = flag("archives_off");
 
+    /**
+     * Whether the lists of {@code /api/v1} have the page sizes of Cisco Meeting Server. It is set with the first domain, so a
+     * cluster from an earlier release keeps its page size.
+     */
+    public static final ClusterWideSetting<Boolean> CISCO_PAGE_SIZES = flag("api.cisco_page_sizes");
+
     /** Whether this domain allows anonymous logins (XEP-0175). They are disabled if the row is absent. */
     public static ClusterWideSetting<Boolean> anonymous(String domain) {
         return flag("anonymous." + domain);

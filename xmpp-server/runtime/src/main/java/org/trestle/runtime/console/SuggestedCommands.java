@@ -18,7 +18,7 @@ final class SuggestedCommands {
      * {@code trestle}.
      */
     private static final List<String> WITHOUT_PROGRAM =
-            List.of("node", "edge", "space", "call", "bridge", "connector", "site");
+            List.of("node", "edge", "space", "call", "bridge", "connector", "site", "api");
 
     /**
      * Matches a quoted one-word command that is followed by "shows", "lists" or "reports". Requiring the verb excludes

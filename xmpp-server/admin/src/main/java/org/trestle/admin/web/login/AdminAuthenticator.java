@@ -27,7 +27,8 @@ import org.trestle.xmpp.stream.LoginListener;
 
 /** Authenticates and authorizes administrative HTTP requests. Thread-safe. */
 public final class AdminAuthenticator {
-    private static final String BASIC = "basic ";
+    /** Some scripts for Cisco Meeting Server omit the space after the scheme. */
+    private static final String BASIC = "basic";
 
     private final AdminAccounts callers;
     private final LoginListener journal;

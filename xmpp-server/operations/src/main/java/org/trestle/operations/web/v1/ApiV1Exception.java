@@ -109,7 +109,7 @@ final class ApiV1Exception extends Exception {
         return switch (refused.category()) {
             case MISSING ->
                 missing(
-                        operation == ApiV1Operation.UPDATE_SPACE || operation == ApiV1Operation.DELETE_SPACE
+                        operation.path().startsWith(ApiV1Operation.LIST_SPACES.path())
                                 ? MeetingSpacesResource.MISSING
                                 : CallsResource.MISSING,
                         message);

@@ -51,6 +51,9 @@ public final class ApiV1OpenApiWriter {
         if (operation.path().contains(ApiV1Operation.ID)) {
             parameter("id", "path");
         }
+        if (operation.path().contains(ApiV1Operation.CHILD_ID)) {
+            parameter("childId", "path");
+        }
         if (get) {
             for (String name : operation.fields()) {
                 parameter(name, "query");

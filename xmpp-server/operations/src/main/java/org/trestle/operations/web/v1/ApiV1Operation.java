@@ -6,6 +6,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.trestle.feature.calls.space.GuestPolicy;
 import org.trestle.feature.calls.space.MeetingSpaceField;
+import org.trestle.feature.calls.space.SpaceAccessEditor;
 import org.trestle.feature.turn.external.ExternalTurnServer;
 import org.trestle.runtime.console.ConsoleCommand;
 
@@ -21,6 +22,41 @@ public enum ApiV1Operation {
             spaceFields(MeetingSpacesResource.REQUIRE_CALL_ID, MeetingSpacesResource.REGENERATE_SECRET)),
     DELETE_SPACE("DELETE", "coSpaces/{id}", "deletes a space and ends its call"),
 
+    LIST_ACCESS_METHODS(
+            "GET",
+            "coSpaces/{id}/accessMethods",
+            "lists the further ways into a space; the filter matches the name, URI and call ID",
+            paging()),
+    CREATE_ACCESS_METHOD(
+            "POST",
+            "coSpaces/{id}/accessMethods",
+            "adds a way into a space",
+            AccessMethodsResource.fields(MeetingSpacesResource.REQUIRE_CALL_ID)),
+    GET_ACCESS_METHOD(
+            "GET",
+            "coSpaces/{id}/accessMethods/{childId}",
+            "shows an access method; audit accounts do not receive its passcode and secret"),
+    UPDATE_ACCESS_METHOD(
+            "PUT",
+            "coSpaces/{id}/accessMethods/{childId}",
+            "changes an access method",
+            AccessMethodsResource.fields(
+                    MeetingSpacesResource.REQUIRE_CALL_ID, MeetingSpacesResource.REGENERATE_SECRET)),
+    DELETE_ACCESS_METHOD(
+            "DELETE",
+            "coSpaces/{id}/accessMethods/{childId}",
+            "deletes an access method, and ends the admissions that came from it"),
+
+    LIST_MEMBERS(
+            "GET", "coSpaces/{id}/coSpaceUsers", "lists the members of a space; the filter matches the JID", paging()),
+    ADD_MEMBER(
+            "POST",
+            "coSpaces/{id}/coSpaceUsers",
+            "lets an account join without the passcode",
+            List.of(SpaceAccessEditor.MEMBER_FIELD)),
+    GET_MEMBER("GET", "coSpaces/{id}/coSpaceUsers/{childId}", "shows a member"),
+    REMOVE_MEMBER("DELETE", "coSpaces/{id}/coSpaceUsers/{childId}", "ends a membership"),
+
     LIST_CALLS("GET", "calls", "lists the live calls; the filter matches the name", paging(CallsResource.SPACE_FILTER)),
     START_CALL(
             "POST",
@@ -30,6 +66,36 @@ public enum ApiV1Operation {
     GET_CALL("GET", "calls/{id}", "shows the duration, participant counts and lock of a call"),
     UPDATE_CALL("PUT", "calls/{id}", "locks or unlocks a call", List.of(CallsResource.LOCKED)),
     END_CALL("DELETE", "calls/{id}", "ends a call for all participants"),
+
+    LIST_PARTICIPANTS(
+            "GET",
+            "participants",
+            "lists the participants of all calls; the filter matches the name and JID",
+            paging()),
+    LIST_PARTICIPANTS_OF_CALL("GET", "calls/{id}/participants", "lists the participants of a call", paging()),
+    UPDATE_ALL_PARTICIPANTS(
+            "PUT",
+            "calls/{id}/participants/*",
+            "mutes all participants of a call",
+            List.of(ParticipantsResource.MUTED)),
+    GET_PARTICIPANT("GET", "participants/{id}", "shows a participant"),
+    UPDATE_PARTICIPANT("PUT", "participants/{id}", "mutes a participant", List.of(ParticipantsResource.MUTED)),
+    REMOVE_PARTICIPANT("DELETE", "participants/{id}", "removes a participant's account from the call"),
+
+    LIST_CALL_LEGS(
+            "GET",
+            "callLegs",
+            "lists the call legs, one per participant; the filter matches the name and JID",
+            paging(ParticipantsResource.PARTICIPANT_FILTER)),
+    LIST_CALL_LEGS_OF_CALL(
+            "GET",
+            "calls/{id}/callLegs",
+            "lists the call legs of a call",
+            paging(ParticipantsResource.PARTICIPANT_FILTER)),
+    LIST_CALL_LEGS_OF_PARTICIPANT("GET", "participants/{id}/callLegs", "lists the call leg of a participant", paging()),
+    GET_CALL_LEG("GET", "callLegs/{id}", "shows the duration, microphone and video of a call leg"),
+    UPDATE_CALL_LEG("PUT", "callLegs/{id}", "mutes a participant", List.of(ParticipantsResource.MUTED)),
+    REMOVE_CALL_LEG("DELETE", "callLegs/{id}", "removes a participant's account from the call"),
 
     LIST_WEB_BRIDGES("GET", "webBridges", "lists the one web bridge, which holds the guest policy", paging()),
     CREATE_WEB_BRIDGE("POST", "webBridges", "changes the guest policy and returns its location", policyFields()),
@@ -54,10 +120,16 @@ public enum ApiV1Operation {
             XmppConfigurationResource.FIELDS),
     POST_XMPP_CONFIGURATION(
             "POST", "system/configuration/xmpp", "is the same as PUT", XmppConfigurationResource.FIELDS),
+    GET_STATUS("GET", "system/status", "shows this node's version and uptime, and the cluster's numbers of call legs"),
     LIST_ALARMS("GET", "system/alarms", "lists the alarms of all nodes; the filter matches the type", paging());
 
     /** The path segment that stands for the ID of an object. */
     static final String ID = "{id}";
+
+    /** The path segment that stands for the ID of an object inside another. */
+    static final String CHILD_ID = "{childId}";
+
+    private static final int UNIFORM_PAGE_SIZE = 50;
 
     private final String method;
     private final String subPath;
@@ -113,7 +185,9 @@ public enum ApiV1Operation {
         List<ApiV1Operation> onPath =
                 Arrays.stream(values()).filter(each -> each.matches(segments)).toList();
         if (onPath.isEmpty()) {
-            throw ApiV1Exception.unrecognized();
+            throw ApiV1Exception.missing(
+                    "unrecognizedObject",
+                    "Trestle does not have this resource; /api/openapi.json lists the supported ones");
         }
         return onPath.stream()
                 .filter(each -> each.method.equals(method))
@@ -132,7 +206,7 @@ public enum ApiV1Operation {
             return false;
         }
         for (int i = 0; i < pattern.size(); i++) {
-            if (!pattern.get(i).equals(ID) && !pattern.get(i).equalsIgnoreCase(segments.get(i))) {
+            if (!pattern.get(i).startsWith("{") && !pattern.get(i).equalsIgnoreCase(segments.get(i))) {
                 return false;
             }
         }
@@ -142,6 +216,26 @@ public enum ApiV1Operation {
     /** Returns the permission that a request with this HTTP method requires. */
     static ConsoleCommand.Permission permission(String method) {
         return method.equals("GET") ? ConsoleCommand.Permission.LOOK : ConsoleCommand.Permission.CHANGE;
+    }
+
+    boolean isList() {
+        return fields.contains("offset");
+    }
+
+    /**
+     * Returns the default and maximum number of items in a response.
+     *
+     * @param cisco whether to use the sizes of Cisco Meeting Server, by which many scripts advance their offset
+     */
+    int pageSize(boolean cisco) {
+        if (!cisco) {
+            return UNIFORM_PAGE_SIZE;
+        }
+        return switch (this) {
+            case LIST_SPACES, LIST_MEMBERS -> 20;
+            case LIST_CALLS, LIST_PARTICIPANTS, LIST_PARTICIPANTS_OF_CALL, LIST_CALL_LEGS, LIST_CALL_LEGS_OF_CALL -> 10;
+            default -> UNIFORM_PAGE_SIZE;
+        };
     }
 
     public String method() {

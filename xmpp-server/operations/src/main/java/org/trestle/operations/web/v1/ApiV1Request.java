@@ -1,6 +1,8 @@
 package org.trestle.operations.web.v1;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -8,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.trestle.admin.web.body.RequestBodyParser;
 import org.trestle.admin.web.login.AdminPrincipal;
@@ -16,46 +19,101 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.runtime.console.ConsoleCommand;
 
 /**
- * An authenticated {@code /api/v1} request.
+ * An authenticated {@code /api/v1} request. The names of its parameters and fields may have any letter case, and are
+ * converted to the spelling of the operation.
  *
  * @param path the path segments after {@code /api/v1/}
+ * @param query the parameters of the URL that have a value
  * @param form the fields of the body
  * @param maySeeSecrets whether the response may contain passcodes and link secrets
+ * @param pageSize the maximum number of list items in the response
  */
 record ApiV1Request(
-        HttpRequest request,
         ApiV1Operation operation,
         List<String> path,
+        Map<String, String> query,
         Map<String, String> form,
-        boolean maySeeSecrets) {
-    /** The maximum number of list items in one response. */
-    private static final int MAX_PAGE_SIZE = 50;
+        boolean maySeeSecrets,
+        int pageSize) {
+    /** The filters by objects that Trestle does not have. Nothing matches them. */
+    private static final List<String> MATCHING_NOTHING = List.of("tenantFilter", "callLegProfileFilter");
 
-    static ApiV1Request of(HttpRequest request, AdminPrincipal caller) throws ApiV1Exception {
-        String subPath = request.path().startsWith(ApiV1Route.PREFIX)
-                ? request.path().substring(ApiV1Route.PREFIX.length())
-                : "";
-        List<String> path = List.of(subPath.split("/"));
+    /** Matches the names of the parameters with which a script may try to select some of the objects. */
+    private static final Pattern SELECTOR =
+            Pattern.compile("(?i).*(filter|bound).*|name|uri|call(id)?|cospace|tenant|mode|alarms|ownerIdSet");
+
+    static ApiV1Request of(HttpRequest request, AdminPrincipal caller, boolean ciscoPageSizes) throws ApiV1Exception {
+        // The first two segments are the prefix. Scripts that join a base URL and a path often double a slash.
+        List<String> path = Stream.of(request.path().split("/"))
+                .filter(segment -> !segment.isEmpty())
+                .skip(2)
+                .toList();
         ApiV1Operation operation = ApiV1Operation.of(request.method(), path);
         if (request.text().stripLeading().startsWith("{")) {
             throw ApiV1Exception.operation(
                     HttpResponseStatus.BAD_REQUEST, "/api/v1 does not accept JSON; send a URL-encoded form");
         }
-        Map<String, String> form = new LinkedHashMap<>();
+        Map<String, String> form;
         try {
-            for (Map.Entry<String, List<String>> field :
-                    RequestBodyParser.form(request).entrySet()) {
-                if (field.getValue().size() != 1) {
-                    throw ApiV1Exception.parameter(
-                            field.getKey(), "duplicateParameter", "a field must have only one value");
-                }
-                form.put(field.getKey(), field.getValue().get(0));
-            }
+            form = singleValues(RequestBodyParser.form(request), operation.fields());
         } catch (IllegalArgumentException unreadable) {
             throw ApiV1Exception.operation(HttpResponseStatus.BAD_REQUEST, String.valueOf(unreadable.getMessage()));
         }
         return new ApiV1Request(
-                request, operation, path, form, caller.right().covers(ConsoleCommand.Permission.CHANGE));
+                operation,
+                path,
+                query(request, operation),
+                form,
+                caller.right().covers(ConsoleCommand.Permission.CHANGE),
+                operation.pageSize(ciscoPageSizes));
+    }
+
+    /** Refuses a filter that the operation cannot apply. If it were ignored, a script that deletes some objects would delete all. */
+    private static Map<String, String> query(HttpRequest request, ApiV1Operation operation) throws ApiV1Exception {
+        List<String> known = new ArrayList<>(operation.fields());
+        if (operation.isList()) {
+            known.addAll(MATCHING_NOTHING);
+        }
+        Map<String, List<String>> given = new LinkedHashMap<>();
+        request.query()
+                .forEach((name, values) ->
+                        given.put(name, values.stream().distinct().toList()));
+        Map<String, String> query = singleValues(given, known);
+        if (operation.method().equals("GET")) {
+            query.values().removeIf(String::isEmpty);
+        }
+        for (Map.Entry<String, String> parameter : query.entrySet()) {
+            String name = parameter.getKey();
+            if (!known.contains(name)
+                    && !parameter.getValue().isEmpty()
+                    && SELECTOR.matcher(name).matches()) {
+                throw ApiV1Exception.parameter(
+                        name,
+                        "unrecognizedParameter",
+                        "this URL does not support this filter"
+                                + (operation.isList()
+                                        ? "; its parameters are " + String.join(", ", operation.fields())
+                                        : ""));
+            }
+        }
+        return query;
+    }
+
+    private static Map<String, String> singleValues(Map<String, List<String>> fields, List<String> known)
+            throws ApiV1Exception {
+        Map<String, String> values = new LinkedHashMap<>();
+        for (Map.Entry<String, List<String>> field : fields.entrySet()) {
+            String name = spelling(field.getKey(), known);
+            if (field.getValue().size() != 1
+                    || values.put(name, field.getValue().get(0)) != null) {
+                throw ApiV1Exception.parameter(name, "duplicateParameter", "a field must have only one value");
+            }
+        }
+        return values;
+    }
+
+    private static String spelling(String name, Collection<String> known) {
+        return known.stream().filter(name::equalsIgnoreCase).findFirst().orElse(name);
     }
 
     /** Returns the ID in the path. The operation must address one object. */
@@ -68,15 +126,25 @@ record ApiV1Request(
         return id().toLowerCase(Locale.ROOT);
     }
 
+    /** Returns the second ID in the path, in lower case. */
+    String childUuid() {
+        return path.get(3).toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns whether an ID passes the filter with this name. It does if the request has no such filter. */
+    boolean passes(String filter, String id) {
+        return query.getOrDefault(filter, id).strip().equalsIgnoreCase(id);
+    }
+
     /**
      * Returns the form fields, after checking that the operation accepts each of them.
      *
-     * @param unsupported fields of Cisco Meeting Server that Trestle lacks. They are accepted if empty, because scripts
-     *     send an empty value to unset them, and are refused otherwise
+     * @param unsupported fields of Cisco Meeting Server that Trestle lacks. They are accepted if empty or false, because scripts
+     *     send such values to unset them, and are refused otherwise
      */
     Map<String, String> fields(Set<String> unsupported) throws ApiV1Exception {
-        for (String name : request.query().keySet()) {
-            if (operation.fields().contains(name) || unsupported.contains(name)) {
+        for (String name : query.keySet()) {
+            if (operation.fields().contains(name) || unsupported.contains(spelling(name, unsupported))) {
                 throw ApiV1Exception.parameter(
                         name, "unrecognizedParameter", "send this field in the request body, not in the URL");
             }
@@ -86,13 +154,13 @@ record ApiV1Request(
             String name = field.getKey();
             if (operation.fields().contains(name)) {
                 accepted.put(name, field.getValue());
-            } else if (!unsupported.contains(name)) {
+            } else if (!unsupported.contains(spelling(name, unsupported))) {
                 throw ApiV1Exception.parameter(
                         name,
                         "unrecognizedParameter",
                         "the body must be a URL-encoded form with only these fields: "
                                 + String.join(", ", operation.fields()));
-            } else if (!field.getValue().isBlank()) {
+            } else if (!field.getValue().matches("(?i)\\s*(false)?\\s*")) {
                 throw ApiV1Exception.parameter(
                         name,
                         "valueInvalid",
@@ -106,19 +174,10 @@ record ApiV1Request(
     Optional<Boolean> flag(String name) throws ApiV1Exception {
         return switch (form.getOrDefault(name, "").strip().toLowerCase(Locale.ROOT)) {
             case "" -> Optional.empty();
-            case "true" -> Optional.of(true);
-            case "false" -> Optional.of(false);
+            case "true", "on" -> Optional.of(true);
+            case "false", "off" -> Optional.of(false);
             default -> throw ApiV1Exception.parameter(name, "valueInvalid", "the value must be true or false");
         };
-    }
-
-    /**
-     * Returns whether any of these query parameters has a value. Callers use it to return an empty list for a filter
-     * that Trestle does not support, such as a tenant. If the filter were ignored, a script that deletes one tenant's
-     * spaces would delete all spaces.
-     */
-    boolean filtersBy(String... parameters) {
-        return Stream.of(parameters).map(request::parameter).anyMatch(value -> value != null && !value.isEmpty());
     }
 
     /**
@@ -128,20 +187,22 @@ record ApiV1Request(
      */
     <T> Element.Builder list(String name, List<T> all, Function<T, String> text, Function<T, Element> element)
             throws ApiV1Exception {
-        String filter = request.parameter("filter");
+        String filter = query.get("filter");
+        boolean matchesNothing = MATCHING_NOTHING.stream().anyMatch(query::containsKey);
         List<T> found = all.stream()
+                .filter(each -> !matchesNothing)
                 .filter(each -> filter == null
                         || text.apply(each).toLowerCase(Locale.ROOT).contains(filter.toLowerCase(Locale.ROOT)))
                 .toList();
         int offset = number("offset", 0);
-        int limit = Math.min(MAX_PAGE_SIZE, number("limit", MAX_PAGE_SIZE));
+        int limit = Math.min(pageSize, number("limit", pageSize));
         Element.Builder list = XmlResponses.of(name).attribute("total", Integer.toString(found.size()));
         found.stream().skip(offset).limit(limit).map(element).forEach(list::child);
         return list;
     }
 
     private int number(String name, int defaultValue) throws ApiV1Exception {
-        String text = request.parameter(name);
+        String text = query.get(name);
         if (text == null) {
             return defaultValue;
         }

@@ -2,10 +2,12 @@ package org.trestle.operations.web.v1;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
@@ -18,6 +20,7 @@ import org.trestle.cluster.budget.AccessRule;
 import org.trestle.cluster.budget.HandlerPolicy;
 import org.trestle.cluster.budget.RequestCost;
 import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
+import org.trestle.feature.calls.live.ParticipantControl;
 import org.trestle.feature.turn.external.ExternalTurnServerStore;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
@@ -26,6 +29,7 @@ import org.trestle.operations.diagnostics.alarms.AlarmCollector;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.text.TerminalEscaper;
+import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** Serves {@code /api/v1/…} to administrators. */
 public final class ApiV1Route implements HttpRoute {
@@ -34,10 +38,17 @@ public final class ApiV1Route implements HttpRoute {
     private static final Logger log = LoggerFactory.getLogger(ApiV1Route.class);
     private static final int MAX_BODY_BYTES = 65_536;
 
+    private static final Pattern PATHS = Pattern.compile("(?is)/+api/+v1(/.*)?");
+
+    private final ClusterWideSettingsStore settings;
     private final AdminAuthenticator administrators;
     private final WebCommandExecutor executor;
     private final MeetingSpacesResource spaces;
+    private final AccessMethodsResource accessMethods;
+    private final SpaceMembersResource members;
     private final CallsResource calls;
+    private final ParticipantsResource participants;
+    private final SystemStatusResource status;
     private final CiscoWebBridgesResource webBridges;
     private final TurnServersResource turnServers;
     private final XmppConfigurationResource xmpp;
@@ -51,6 +62,7 @@ public final class ApiV1Route implements HttpRoute {
             ExternalTurnServerStore relays,
             AlarmCollector alarms,
             MeetingSpaceAndCallStores spaces,
+            ParticipantControl participants,
             Supplier<Instant> clock) {}
 
     public ApiV1Route(Parts dependencies, AdminAuthenticator administrators, WebCommandExecutor executor) {
@@ -58,6 +70,11 @@ public final class ApiV1Route implements HttpRoute {
         this.executor = executor;
         this.spaces = new MeetingSpacesResource(dependencies.spaces());
         this.calls = new CallsResource(dependencies.spaces());
+        this.accessMethods = new AccessMethodsResource(dependencies.spaces(), spaces);
+        this.members = new SpaceMembersResource(dependencies.spaces(), spaces);
+        this.participants = new ParticipantsResource(dependencies.spaces(), calls, dependencies.participants());
+        this.status = new SystemStatusResource(dependencies.spaces());
+        this.settings = dependencies.settings();
         this.webBridges = new CiscoWebBridgesResource(dependencies.spaces());
         this.turnServers = new TurnServersResource(dependencies.relays(), dependencies.clock());
         this.xmpp = new XmppConfigurationResource(
@@ -72,7 +89,7 @@ public final class ApiV1Route implements HttpRoute {
 
     @Override
     public boolean serves(String path) {
-        return (path + "/").startsWith(PREFIX);
+        return PATHS.matcher(path).matches();
     }
 
     @Override
@@ -120,7 +137,8 @@ public final class ApiV1Route implements HttpRoute {
     /** Runs on the executor, because a change blocks until it is committed. */
     private HttpRouteResponse run(HttpRequest request, AdminPrincipal caller) {
         try {
-            ApiV1Request parsed = ApiV1Request.of(request, caller);
+            ApiV1Request parsed =
+                    ApiV1Request.of(request, caller, settings.get(ClusterWideSetting.CISCO_PAGE_SIZES) != null);
             try {
                 return dispatch(parsed);
             } catch (ConsoleException refused) {
@@ -138,11 +156,33 @@ public final class ApiV1Route implements HttpRoute {
             case GET_SPACE -> spaces.get(request);
             case UPDATE_SPACE -> spaces.update(request);
             case DELETE_SPACE -> spaces.delete(request);
+            case LIST_ACCESS_METHODS -> accessMethods.list(request);
+            case CREATE_ACCESS_METHOD -> accessMethods.create(request);
+            case GET_ACCESS_METHOD -> accessMethods.get(request);
+            case UPDATE_ACCESS_METHOD -> accessMethods.update(request);
+            case DELETE_ACCESS_METHOD -> accessMethods.delete(request);
+            case LIST_MEMBERS -> members.list(request);
+            case ADD_MEMBER -> members.add(request);
+            case GET_MEMBER -> members.get(request);
+            case REMOVE_MEMBER -> members.remove(request);
             case LIST_CALLS -> calls.list(request);
             case START_CALL -> calls.start(request);
             case GET_CALL -> calls.get(request);
             case UPDATE_CALL -> calls.update(request);
             case END_CALL -> calls.end(request);
+            case LIST_PARTICIPANTS -> participants.list(request, participants.all());
+            case LIST_PARTICIPANTS_OF_CALL -> participants.list(request, participants.inCall(request));
+            case UPDATE_ALL_PARTICIPANTS -> participants.update(request, participants.inCall(request));
+            case GET_PARTICIPANT -> participants.get(participants.byId(request));
+            case UPDATE_PARTICIPANT -> participants.update(request, List.of(participants.byId(request)));
+            case REMOVE_PARTICIPANT -> participants.remove(participants.byId(request));
+            case LIST_CALL_LEGS -> participants.listCallLegs(request, participants.all());
+            case LIST_CALL_LEGS_OF_CALL -> participants.listCallLegs(request, participants.inCall(request));
+            case LIST_CALL_LEGS_OF_PARTICIPANT ->
+                participants.listCallLegs(request, List.of(participants.byId(request)));
+            case GET_CALL_LEG -> participants.getCallLeg(participants.byCallLeg(request));
+            case UPDATE_CALL_LEG -> participants.update(request, List.of(participants.byCallLeg(request)));
+            case REMOVE_CALL_LEG -> participants.remove(participants.byCallLeg(request));
             case LIST_WEB_BRIDGES -> webBridges.list(request);
             case CREATE_WEB_BRIDGE -> webBridges.create(request);
             case GET_WEB_BRIDGE -> webBridges.get(request);
@@ -156,6 +196,7 @@ public final class ApiV1Route implements HttpRoute {
             case GET_TURN_SERVER_STATUS -> turnServers.status(request);
             case GET_XMPP_CONFIGURATION -> xmpp.get();
             case UPDATE_XMPP_CONFIGURATION, POST_XMPP_CONFIGURATION -> xmpp.update(request);
+            case GET_STATUS -> status.get();
             case LIST_ALARMS -> alarms.list(request);
         };
     }

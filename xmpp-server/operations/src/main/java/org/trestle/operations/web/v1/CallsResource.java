@@ -30,14 +30,9 @@ final class CallsResource {
     }
 
     HttpRouteResponse list(ApiV1Request request) throws ApiV1Exception {
-        List<LiveCall> calls =
-                request.filtersBy("tenantFilter") ? List.of() : services.calls().list();
-        if (request.filtersBy(SPACE_FILTER)) {
-            String space = request.request().parameter(SPACE_FILTER);
-            calls = calls.stream()
-                    .filter(call -> call.space().equalsIgnoreCase(space))
-                    .toList();
-        }
+        List<LiveCall> calls = services.calls().list().stream()
+                .filter(call -> request.passes(SPACE_FILTER, call.space()))
+                .toList();
         return XmlResponses.ok(
                 request.list(NAME, calls, this::name, call -> summary(call).build()));
     }
@@ -96,7 +91,7 @@ final class CallsResource {
         }
     }
 
-    private LiveCall existing(ApiV1Request request) throws ApiV1Exception {
+    LiveCall existing(ApiV1Request request) throws ApiV1Exception {
         LiveCall call = services.calls().find(request.uuid());
         if (call == null) {
             throw ApiV1Exception.missing(MISSING, "there is no live call with this ID");

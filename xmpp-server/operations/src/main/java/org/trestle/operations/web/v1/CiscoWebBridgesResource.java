@@ -30,10 +30,9 @@ final class CiscoWebBridgesResource {
     }
 
     HttpRouteResponse list(ApiV1Request request) throws ApiV1Exception {
-        List<String> urls = request.filtersBy("tenantFilter") ? List.of() : List.of(url());
         return XmlResponses.ok(request.list(
                 NAME,
-                urls,
+                List.of(url()),
                 url -> url,
                 url -> element().child(GuestPolicy.URL, url).build()));
     }

@@ -1,5 +1,6 @@
 package org.trestle.operations.web.v1;
 
+import java.net.URI;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -41,12 +42,9 @@ final class MeetingSpacesResource {
     }
 
     HttpRouteResponse list(ApiV1Request request) throws ApiV1Exception {
-        List<MeetingSpace> spaces = request.filtersBy("tenantFilter", "callLegProfileFilter")
-                ? List.of()
-                : services.spaces().list();
         return XmlResponses.ok(request.list(
                 NAME,
-                spaces,
+                services.spaces().list(),
                 MeetingSpacesResource::searchText,
                 space -> summary(space).build()));
     }
@@ -90,7 +88,7 @@ final class MeetingSpacesResource {
         return XmlResponses.done();
     }
 
-    private MeetingSpace existing(ApiV1Request request) throws ApiV1Exception {
+    MeetingSpace existing(ApiV1Request request) throws ApiV1Exception {
         MeetingSpace space = services.spaces().find(request.uuid());
         if (space == null) {
             throw ApiV1Exception.missing(MISSING, "there is no space with this ID");
@@ -99,8 +97,12 @@ final class MeetingSpacesResource {
     }
 
     private static Map<MeetingSpaceField, String> values(ApiV1Request request) throws ApiV1Exception {
+        return values(request.fields(UNSUPPORTED));
+    }
+
+    static Map<MeetingSpaceField, String> values(Map<String, String> form) {
         Map<MeetingSpaceField, String> values = new EnumMap<>(MeetingSpaceField.class);
-        request.fields(UNSUPPORTED).forEach((name, value) -> {
+        form.forEach((name, value) -> {
             MeetingSpaceField field = MeetingSpaceField.of(name);
             if (field != null && field.isInApiV1()) {
                 values.put(field, value);
@@ -109,7 +111,7 @@ final class MeetingSpacesResource {
         return values;
     }
 
-    private static Generate generate(ApiV1Request request) throws ApiV1Exception {
+    static Generate generate(ApiV1Request request) throws ApiV1Exception {
         boolean newSecret = request.flag(REGENERATE_SECRET).orElse(false);
         if (newSecret
                 && !request.form()
