@@ -163,6 +163,16 @@ final class OutsideEvidenceTest {
     }
 
     @Test
+    void aRelayedCallVerifiesMediaAlthoughTheRelayPortsAreUntested() throws Exception {
+        outside.participant(OUTSIDE, "transport='relay-udp' relay='203.0.113.1:3478' received='900'");
+
+        assertEquals(CheckOutcome.VERIFIED, outcome(HealthCheckCategory.MEDIA));
+        assertTrue(outside.subsystem().findings().stream()
+                .anyMatch(finding -> finding.outcome() == CheckOutcome.NOT_VERIFIED
+                        && finding.description().contains("the relay ports")));
+    }
+
+    @Test
     void participantsWithoutMediaOutweighEarlierTrafficUntilMediaFlowsAgain() throws Exception {
         outside.call(OUTSIDE);
         outside.participant("198.51.100.1", "transport='none'");

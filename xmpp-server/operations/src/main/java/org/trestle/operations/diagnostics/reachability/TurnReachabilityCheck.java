@@ -44,6 +44,9 @@ final class TurnReachabilityCheck {
     private final ParticipantReportCheck calls;
     private final Duration lifetime;
 
+    /** Whether a participant outside has received media through the UDP port of a relay. */
+    private boolean hasRelayedCall;
+
     private TurnReachabilityCheck(
             List<NodeReachabilityObservations> nodes, ParticipantReportCheck calls, Duration lifetime) {
         this.calls = calls;
@@ -78,9 +81,13 @@ final class TurnReachabilityCheck {
         edges.forEach(media::relay);
         // The relay check in a browser tests only the nodes' relays.
         String howToVerify = RUN_PROBE + (edges.isEmpty() ? "; or open /relay-check in a browser there" : "");
+        // A relayed call answers the question. It need not touch the relay ports from outside, as when the call bridge
+        // is
+        // inside, so whatever is untested is still listed but no longer keeps the answer open.
+        Set<HealthCheckCategory> inDoubt = media.hasRelayedCall ? Set.of() : MEDIA;
         media.untested.forEach((ports, names) -> media.found.add(DiagnosticFinding.notVerified(
                 Layer.NETWORK,
-                MEDIA,
+                inDoubt,
                 "nothing from outside has reached " + ports + " of " + String.join(", ", names) + " in the last "
                         + DurationText.format(config.lifetime()),
                 howToVerify)));
@@ -185,6 +192,7 @@ final class TurnReachabilityCheck {
                 }
             }
         }
+        hasRelayedCall |= participant != null && subject == Subject.TURN_UDP;
         if (tested != null && tested.check().outcome() == CheckOutcome.VERIFIED) {
             found.add(DiagnosticFinding.verified(Layer.NETWORK, functions, tested.description()));
         } else if (participant != null) {
