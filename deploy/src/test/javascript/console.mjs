@@ -5,10 +5,12 @@ import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
 import { launch } from "./chromium.mjs";
 import { logIn, PHONE } from "./console-user.mjs";
+import { inspect } from "./inspect.mjs";
 
 const [address, pictures] = process.argv.slice(2);
 const MARKUP = "<img src=x onerror=alert(1)>";
-const PATHS = ["users", "users/import", "users/groups", "users/links", "sessions", "spaces", "rooms", "spam", "bridges", "relays", "federation", "certificates", "log"];
+const PATHS = ["users", "users/import", "users/groups", "users/links", "users/access?jid=alice%40trestle.test", "sessions", "spaces", "history",
+  "rooms", "spam", "bridges", "relays", "federation", "certificates", "log"];
 const setup = { browser: await launch(), address, pictures, problems: [] };
 const { page, dialog, button, text, row, open, finish, picture } = await logIn(setup, "admin");
 
@@ -19,6 +21,7 @@ async function request(action) {
 }
 
 const csv = (content, encoding = "utf8") => ({ name: "users.csv", mimeType: "text/csv", buffer: Buffer.from(content, encoding) });
+const fileName = (path) => path.split("?")[0].replaceAll("/", "-");
 const focused = () => page.evaluate(() => document.activeElement.getAttribute("aria-label") ?? document.activeElement.textContent);
 
 async function importUsers() {
@@ -344,11 +347,89 @@ async function liveCall() {
   await button("Participants: Weekly planning").click();
   await dialog.getByText("Zo\u00eb").waitFor();
   await finish("Close");
+  await page.getByRole("link", { name: "Cluster", exact: true }).click();
+  await figure("calls", 1);
+  await figure("in calls", 1);
+  await open("Spaces");
   await button("End call: Weekly planning").click();
   await finish("End call");
   await guest.getByRole("heading", { name: "The call has ended" }).waitFor();
   await guest.close();
   await text("No call is in progress");
+}
+
+/** Waits until the dashboard shows this number. */
+const figure = (name, value) => page.locator(".busy div").filter({ hasText: new RegExp(`^${name}${value}$`) }).waitFor();
+
+async function callHistory() {
+  await open("Call history");
+  await button("Participants: Weekly planning").click();
+  await dialog.getByRole("row").filter({ hasText: "Zo\u00eb" }).getByText("call ended").waitFor();
+  await check(page, "history-participants");
+  await finish("Close");
+
+  await button("Export as CSV").click();
+  await dialog.getByLabel("One line for each").selectOption("Participant");
+  await check(page, "history-export");
+  await dialog.getByRole("button", { name: "Export as CSV" }).click();
+  const [download] = await Promise.all([page.waitForEvent("download"), dialog.getByRole("link", { name: "Download participants.csv" }).click()]);
+  assert.match(readFileSync(await download.path(), "utf8"), /"Weekly planning","5000",.*"Zo\u00eb".*"callEnded"\r\n$/);
+  await finish("Close");
+
+  await button("Change the retention").click();
+  await dialog.getByLabel("Retention in days").fill("90");
+  await finish("Save");
+  await page.locator(".facts").getByText("90").waitFor();
+  await button("Set the webhook").click();
+  await dialog.getByLabel("URL").fill("https://127.0.0.1:1/calls");
+  await dialog.getByRole("button", { name: "Save" }).click();
+  await dialog.getByText(/^[0-9a-f]{64}$/).waitFor();
+  await finish("Close");
+  await text("Undelivered events");
+}
+
+async function endAccess() {
+  await open("Users");
+  await page.getByRole("searchbox").fill("amina.costa");
+  await page.getByRole("link", { name: "Review: amina.costa@trestle.test" }).click();
+  await row("Administrator").waitFor();
+  await button("End all access").click();
+  await dialog.getByLabel("to confirm").fill("amina.costa@trestle.test");
+  await check(page, "access-end");
+  await dialog.getByRole("button", { name: "End all access" }).click();
+  await page.locator("main").getByText("disabled", { exact: true }).waitFor();
+  await row("Administrator").waitFor({ state: "detached" });
+}
+
+/** Checks what a page shows with axe-core, and restores its size and color scheme. */
+async function check(shown, name) {
+  const before = shown.viewportSize();
+  await shown.evaluate(() => document.querySelector(".toast")?.remove());
+  await inspect(shown, name, pictures);
+  await shown.setViewportSize(before);
+  await shown.emulateMedia({ colorScheme: "light" });
+}
+
+async function accessibility() {
+  for (const path of PATHS) {
+    await visit({ page }, path);
+    await check(page, `checked-${fileName(path)}`);
+  }
+  for (const [path, loaded] of [["", ".log li"], ["doctor", ".questions li"], ["commands", ".verbs a"], ["do/xmpp/user/add", ".form"]]) {
+    await page.goto(`${address}#/${path}`);
+    await page.locator(loaded).first().waitFor();
+    await check(page, `checked-${fileName(path) || "dashboard"}`);
+  }
+  const phone = await logIn(setup, "admin", { viewport: PHONE });
+  assert.equal(await phone.page.getByRole("navigation", { name: "Pages", exact: true }).isVisible(), false);
+  await phone.button("Menu").click();
+  await check(phone.page, "checked-menu");
+  await phone.open("Rooms");
+  assert.equal(await phone.button("Menu").getAttribute("aria-expanded"), "false");
+  await phone.button("Log out").click();
+  await phone.page.locator("input[type=password]").waitFor();
+  await check(phone.page, "checked-login");
+  await phone.page.context().close();
 }
 
 async function log() {
@@ -388,9 +469,11 @@ async function edgesAndAcme() {
   const status = { ...response('{"edges":[{'), unresponsiveNodes: [] };
   const [edge] = status.edges;
   edge.tunnels = [{ ...edge.tunnels[0], up: true }, { node: "node2", up: false, lastError: "connection refused" }];
+  edge.relay = { running: true, allocations: 4 };
   await page.route("**/api/v2/edge/status", (route) => route.fulfill({ json: status }));
   await page.reload();
   await row(edge.name).getByText("1 of 2 up").waitFor();
+  await figure("relay allocations", 4);
   await text(`From node2 to ${edge.name}: connection refused`);
   await open("Certificates");
   await row(status.published[0].name).waitFor();
@@ -446,17 +529,17 @@ async function languagesOnAPhone() {
         direction: document.dir,
         overflow: document.documentElement.scrollWidth - document.documentElement.clientWidth,
         unlabelled: [...document.querySelectorAll("input, select")].filter((each) => !each.labels.length && !each.ariaLabel).length,
-        textKeys: document.querySelector("main").innerText.match(/\b(session|import|muc|certificate\.use)\.[a-z]+/g),
+        textKeys: document.querySelector("main").innerText.match(/\b(session|import|muc|history|access\.kind|certificate\.use)\.[a-z]+/g),
         markup: document.querySelectorAll("img").length }));
       assert.deepEqual(found, { direction: locale === "ar" ? "rtl" : "ltr", overflow: 0, unlabelled: 0, textKeys: null, markup: 0 }, `${locale} ${path}: ${JSON.stringify(found)}`);
-      await user.picture(`${locale}-${path.replace("/", "-")}`);
+      await user.picture(`${locale}-${fileName(path)}`);
     }
     await user.page.context().close();
   }
 }
 
 for (const step of [importUsers, searchUsers, addUserByKeyboard, changeUser, sessions, rooms, spam, bridges, gateways, federation, relays, spaces, log,
-  lostConnection, certificates, liveCall, readOnlyAccount, languagesOnAPhone, charts, edgesAndAcme]) {
+  lostConnection, certificates, liveCall, callHistory, endAccess, readOnlyAccount, languagesOnAPhone, accessibility, charts, edgesAndAcme]) {
   try {
     const start = Date.now();
     await step();

@@ -64,7 +64,7 @@ final class ConsolePagesIT {
                         "https://" + node.address() + ":" + node.sharedPort() + "/");
                 assertEquals(
                         "importUsers searchUsers addUserByKeyboard changeUser sessions rooms spam bridges gateways federation relays spaces log "
-                                + "lostConnection certificates liveCall readOnlyAccount languagesOnAPhone charts edgesAndAcme",
+                                + "lostConnection certificates liveCall callHistory endAccess readOnlyAccount languagesOnAPhone accessibility charts edgesAndAcme",
                         String.join(" ", steps),
                         bridge::toString);
             }

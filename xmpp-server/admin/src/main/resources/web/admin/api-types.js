@@ -68,6 +68,7 @@
  * @typedef {object} DashboardData the dashboard's data
  * @property {Status} status
  * @property {Load | null} load
+ * @property {{calls: number, participants: number}[]} hosts the connected call bridges that host spaces
  * @property {Term[]} terms newest first
  * @property {Alarm[]} alarms
  * @property {Refusal[]} refusals

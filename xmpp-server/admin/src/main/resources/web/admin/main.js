@@ -10,9 +10,12 @@ const page = byId('page');
 /** Aborts the current view. */
 let view = new AbortController();
 
-const TABS = [['#/', 'nav.cluster'], ['#/doctor', 'nav.doctor'], ['#/users', 'nav.users'], ['#/sessions', 'nav.sessions'], ['#/spaces', 'nav.spaces'],
-  ['#/rooms', 'nav.rooms'], ['#/spam', 'nav.spam'], ['#/bridges', 'nav.bridges'], ['#/relays', 'nav.relays'], ['#/federation', 'nav.federation'],
-  ['#/certificates', 'nav.certificates'], ['#/log', 'nav.log'], ['#/commands', 'nav.commands']];
+/** The pages by group. Each name is a path, and a text after the prefix `nav.`. */
+const TAB_GROUPS = Object.entries({
+  system: ['cluster', 'doctor', 'certificates', 'log', 'commands'],
+  accounts: ['users', 'sessions'],
+  calls: ['spaces', 'history', 'bridges', 'relays'],
+  chat: ['rooms', 'spam', 'federation']});
 
 /** The management pages by path. Each is loaded when it is first opened. */
 const MANAGEMENT_PAGES = new Map(Object.entries({
@@ -23,6 +26,7 @@ const MANAGEMENT_PAGES = new Map(Object.entries({
   '/users/links': () => import('./manage/links.js'),
   '/sessions': () => import('./manage/sessions.js'),
   '/spaces': () => import('./manage/spaces.js'),
+  '/history': () => import('./manage/call-history.js'),
   '/rooms': () => import('./manage/rooms.js'),
   '/spam': () => import('./manage/spam.js'),
   '/bridges': () => import('./manage/bridges.js'),
@@ -37,11 +41,23 @@ function renderHeader() {
     el('a', {class: 'skip', href: '#page', onclick: (/** @type {Event} */ event) => { event.preventDefault(); focusOn(page); }}, t('skip')),
     el('div', {class: 'wide'}, brand(), el('span', {class: 'where cut', id: 'where'}, location.host),
       el('button', {class: 'button little', onclick: endSession}, t('logout')),
-      el('nav', {class: 'nav', 'aria-label': t('pages')}, ...TABS.map(([href, text]) => el('a', {href}, t(text))))));
+      ...navigation()));
   top.hidden = false;
   // Several pages act on "this node", so the header names it. If the queries fail, it keeps the host name.
   Promise.all([query('xmpp cluster status'), query('xmpp')]).then(([{peers, self}, {domain}]) =>
     showLocation(peers.find((/** @type {import('./api-types.js').Peer} */ peer) => peer.id === self)?.name ?? self, domain), () => {});
+}
+
+/** Creates the links to the pages, and the button behind which a narrow screen hides them. */
+function navigation() {
+  /** @param {boolean} open */
+  const setOpen = (open) => toggle.setAttribute('aria-expanded', String(open));
+  /** @type {HTMLElement} */
+  const toggle = el('button', {class: 'button little nav-toggle', 'aria-controls': 'nav', 'aria-expanded': 'false',
+    onclick: () => setOpen(toggle.getAttribute('aria-expanded') === 'false')}, t('nav.menu'));
+  return [toggle, el('nav', {class: 'nav', id: 'nav', 'aria-label': t('pages')}, ...TAB_GROUPS.map(([group, tabs]) =>
+    el('div', {role: 'group', 'aria-labelledby': `nav-${group}`}, el('span', {id: `nav-${group}`}, t(`nav.group.${group}`)),
+      ...tabs.map((tab) => el('a', {href: tab === 'cluster' ? '#/' : `#/${tab}`, onclick: () => setOpen(false)}, t(`nav.${tab}`))))))];
 }
 
 /**

@@ -156,8 +156,8 @@ function pillar(leg, middle, deck, plate, width, plateHeight) {
    * @param {string} label
    */
   const line = (className, below, label) => svg('text', {class: className, x: middle, y: plate + below, 'text-anchor': 'middle'}, truncate(label, width - 6));
-  return svg('a', {class: ROLE_CLASSES[leg.role], href: `#/sessions?part=${encodeURIComponent(leg.name)}`, 'aria-label': t('drawing.node', {node: leg.name, role})},
-    svg('title', {}, leg.name),
+  return svg('a', {class: ROLE_CLASSES[leg.role], href: `#/sessions?part=${encodeURIComponent(leg.name)}`},
+    svg('title', {}, t('drawing.node', {node: leg.name, role})),
     svg('path', {class: 'leg', d: `M${middle - 22} ${plate}L${middle - 9} ${deck + 12}M${middle + 22} ${plate}L${middle + 9} ${deck + 12}`}),
     svg('rect', {class: 'plate', x: middle - width / 2, y: plate, width, height: plateHeight, rx: 3}),
     line('name', 21, leg.name), line('tiny role', 39, role), plateHeight > 50 ? line('addr', 58, leg.address) : null);

@@ -35,13 +35,15 @@ export async function showDashboard(page, signal, showLocation) {
   /** @type {DashboardData | null} */
   let data = null;
   const sites = sitesCard();
-  const elements = build(page, activityCharts(signal, () => data?.terms.map((term) => term.from) ?? []), [sites.element, edgesCard(signal)]);
+  let edgeAllocations = 0;
+  const edges = edgesCard(signal, (count) => { edgeAllocations = count; });
+  const elements = build(page, activityCharts(signal, () => data?.terms.map((term) => term.from) ?? []), [sites.element, edges]);
   /** @type {DashboardData['doctor']} */
   let doctor;
   const draw = () => {
     if (data && !signal.aborted) {
       showLocation(ownName(data), data.domain);
-      show(elements, {...data, doctor});
+      show(elements, {...data, doctor}, edgeAllocations);
     }
   };
   const redraw = new ResizeObserver(draw);
@@ -111,7 +113,7 @@ const pause = (millis, signal) => new Promise((resolve) => {
 /** @typedef {Omit<DashboardData, 'status'>} Details */
 
 /** @type {Details} */
-const NO_DETAILS = {load: null, terms: [], alarms: [], refusals: [], log: [], domain: '', silentSince: 0};
+const NO_DETAILS = {load: null, hosts: [], terms: [], alarms: [], refusals: [], log: [], domain: '', silentSince: 0};
 
 /**
  * Fetches everything except the status. A failed query keeps its previous value.
@@ -127,11 +129,12 @@ async function fetchDetails(previous) {
    * @returns {Promise<T>}
    */
   const queryOr = (words, part, fallback) => query(words).then((values) => (part ? values[part] ?? fallback : values), () => fallback);
-  const [load, terms, alarms, refusals, log, domain] = await Promise.all([
-    queryOr('xmpp load', '', previous.load), queryOr('xmpp cluster journal', 'terms', previous.terms), queryOr('xmpp alarms', 'alarms', previous.alarms),
+  const [load, hosts, terms, alarms, refusals, log, domain] = await Promise.all([
+    queryOr('xmpp load', '', previous.load), queryOr('bridge status', 'bridges', previous.hosts),
+    queryOr('xmpp cluster journal', 'terms', previous.terms), queryOr('xmpp alarms', 'alarms', previous.alarms),
     queryOr('xmpp refusals', 'refusals', previous.refusals), queryOr('xmpp log', 'lines', previous.log),
     previous.domain || queryOr('xmpp', 'domain', '')]);
-  return {load, terms, alarms, refusals, log, domain, silentSince: previous.silentSince};
+  return {load, hosts, terms, alarms, refusals, log, domain, silentSince: previous.silentSince};
 }
 
 /**
@@ -167,8 +170,9 @@ function build(page, charts, optionalCards) {
 /**
  * @param {ReturnType<typeof build>} elements
  * @param {DashboardData} data
+ * @param {number} edgeAllocations
  */
-function show(elements, data) {
+function show(elements, data, edgeAllocations) {
   const verdict = computeVerdict(data);
   const values = facts(data);
   const {load} = data;
@@ -180,7 +184,7 @@ function show(elements, data) {
     verdict.problems.length ? el('ul', {class: 'wrongs'}, ...verdict.problems.map(problemNotice)) : null]);
   const remainingSteps = isServing(data) && !data.silentSince ? setupSteps(data) : [];
   fillIfChanged(elements.steps, remainingSteps, () => (remainingSteps.length ? [renderSteps(remainingSteps)] : []));
-  const busy = load && verdict.sign === 'well' ? figures(load) : [];
+  const busy = load && isServing(data) && !data.silentSince ? figures(load, data.hosts, edgeAllocations) : [];
   fillIfChanged(elements.busy, busy, () => busy.map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value))));
   const model = diagramModel(data);
   const width = Math.max(280, Math.floor(elements.drawing.clientWidth));
@@ -198,16 +202,21 @@ function show(elements, data) {
 }
 
 /**
- * Returns the usage figures that are shown while the cluster is healthy.
+ * Returns the usage figures that are shown while this node serves.
  * @param {import('../api-types.js').Load} load
+ * @param {DashboardData['hosts']} hosts
+ * @param {number} edgeAllocations
  * @returns {[string, number][]}
  */
-function figures({nodes, callbridges}) {
+function figures({nodes, callbridges}, hosts, edgeAllocations) {
   /** @param {(node: import('../api-types.js').NodeLoad) => number | undefined} part */
   const sum = (part) => nodes.reduce((all, node) => all + (part(node) ?? 0), 0);
   const guests = sum((node) => node.guests);
+  /** @type {[string, number][]} */
+  const calls = hosts.length ? [[t('usage.calls'), hosts.reduce((all, host) => all + host.calls, 0)],
+    [t('usage.participants'), hosts.reduce((all, host) => all + host.participants, 0)]] : [];
   return [[t('usage.users'), sum((node) => node.people) - guests], ...(guests ? [/** @type {[string, number]} */ ([t('usage.guests'), guests])] : []), [t('usage.bridges'), callbridges.filter((place) => place.nodes.length).length],
-    [t('usage.relayed'), sum((node) => (node.relaysUdp ?? 0) + (node.relaysTcp ?? 0) + (node.relaysTls ?? 0))]];
+    ...calls, [t('usage.relayed'), edgeAllocations + sum((node) => (node.relaysUdp ?? 0) + (node.relaysTcp ?? 0) + (node.relaysTls ?? 0))]];
 }
 
 /** @param {Problem} problem */

@@ -25,8 +25,9 @@ const POLL_MILLIS = 3000;
 /**
  * Creates the card, and updates it until `signal` is aborted. It is hidden while the cluster has no edge.
  * @param {AbortSignal} signal
+ * @param {(count: number) => void} onAllocations receives the number of allocations on the edges that are reachable
  */
-export function edgesCard(signal) {
+export function edgesCard(signal, onAllocations) {
   const body = el('div', {class: 'stack'});
   const card = el('section', {class: 'card', hidden: true},
     el('header', {}, el('h2', {}, t('edges')), el('a', {class: 'small', href: '#/do/edge/status'}, t('all'))), body);
@@ -37,6 +38,7 @@ export function edgesCard(signal) {
       /** @type {EdgeStatus | null} */
       const status = await query('edge status').catch(() => null);
       if (status) card.hidden = status.edges.length === 0;
+      if (status) onAllocations(status.edges.filter(isReachable).reduce((all, edge) => all + (edge.relay?.allocations ?? 0), 0));
       const parts = status ? render(status) : [el('p', {class: 'soft'}, t('edges.failed'))];
       // The status contains timers, so the rendered text decides whether anything has changed.
       fillIfChanged(body, parts.map((part) => part.textContent), () => parts);
@@ -78,8 +80,11 @@ function tunnels(edge, unresponsive) {
 }
 
 /** @param {Edge} edge */
+const isReachable = (edge) => edge.tunnels.some((tunnel) => tunnel.up);
+
+/** @param {Edge} edge */
 function relay(edge) {
-  if (!edge.relay || !edge.tunnels.some((tunnel) => tunnel.up)) return '–';
+  if (!edge.relay || !isReachable(edge)) return '–';
   return edge.relay.running ? t('edge.relay.allocations', {count: formatNumber(edge.relay.allocations)}) : statusBadge('stop', t('edge.relay.stopped'));
 }
 

@@ -23,6 +23,7 @@ import {rowAction} from './ui/table.js';
  * @property {string} [ownerGroup]
  * @property {boolean} guests
  * @property {boolean} waitingRoom
+ * @property {boolean} [admitUsers]
  * @property {string} [passcode] absent in the list, like the link
  * @property {string} [link]
  */
@@ -80,17 +81,19 @@ function spaceForm(space) {
   const owner = textField(t('space.owner'), {value: space?.owner}, t('space.owner.hint'));
   const ownerGroup = textField(t('space.group'), {dir: 'auto', value: space?.ownerGroup}, t('space.group.hint'));
   const guests = checkbox(t('space.guests'), space?.guests ?? true);
-  const hadWaitingRoom = space?.waitingRoom ?? false;
-  const waitingRoom = checkbox(t('space.waiting-room'), hadWaitingRoom);
+  const waitingRoom = checkbox(t('space.waiting-room'), space?.waitingRoom);
+  const admitUsers = checkbox(t('space.admit-users'), space?.admitUsers);
   /**
    * Only changed values are sent, so that a concurrent change to another field is kept. The value `none` unsets a field.
    * @param {{input: HTMLInputElement}} field
    */
   const changed = ({input}) => (input.value.trim() === input.defaultValue ? undefined : input.value.trim() || 'none');
-  return {parts: [name, callId, passcode, owner, ownerGroup, guests, waitingRoom].map((field) => field.element),
+  /** @param {{input: HTMLInputElement}} field */
+  const switched = ({input}) => (input.checked === input.defaultChecked ? undefined : input.checked ? 'on' : 'off');
+  return {parts: [name, callId, passcode, owner, ownerGroup, guests, waitingRoom, admitUsers].map((field) => field.element),
     values: () => ({name: space ? changed(name) : name.input.value.trim(), 'call-id': changed(callId), passcode: changed(passcode), owner: changed(owner),
       'owner-group': changed(ownerGroup), guests: guests.input.checked ? 'on' : 'off',
-      'waiting-room': waitingRoom.input.checked === hadWaitingRoom ? undefined : hadWaitingRoom ? 'off' : 'on'})};
+      'waiting-room': switched(waitingRoom), 'admit-users': switched(admitUsers)})};
 }
 
 function add() {
