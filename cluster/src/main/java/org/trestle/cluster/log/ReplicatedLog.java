@@ -1,6 +1,7 @@
 package org.trestle.cluster.log;
 
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -87,6 +88,19 @@ public interface ReplicatedLog {
      */
     default long discardedEarly() {
         return 0;
+    }
+
+    /**
+     * Returns the members that have committed other entries than this node, which only a restored disk can cause. The
+     * log replicates nothing to or from them. Listeners are notified when the set changes.
+     */
+    default Map<NodeId, Divergence> divergences() {
+        return Map.of();
+    }
+
+    /** Returns whether the member is one of the {@link #divergences}. It is cheap enough for every message. */
+    default boolean hasDiverged(NodeId member) {
+        return false;
     }
 
     /** Returns the threads that block when the log's disk stalls. */

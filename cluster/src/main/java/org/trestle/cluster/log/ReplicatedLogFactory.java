@@ -8,6 +8,11 @@ import org.trestle.cluster.transport.PeerTransport;
 
 /** Opens replicated logs. This is the only public type of a log implementation. */
 public interface ReplicatedLogFactory {
+    /**
+     * The subject under which logs compare their histories. A member without a handler counts as one of an earlier
+     * release, so a transport must refuse the subject from the moment at which it accepts members.
+     */
+    String HISTORY_SUBJECT = "raft.history";
 
     /** How a log starts. */
     enum Start {

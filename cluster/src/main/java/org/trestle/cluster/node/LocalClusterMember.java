@@ -12,6 +12,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
@@ -220,6 +221,10 @@ final class LocalClusterMember {
                             MembershipRequestHandler.FORWARDED_ADMISSION, (from, body) -> requests.relayed(body));
                     transport.handle(MembershipRequestHandler.REMOVE, (from, body) -> requests.remove(from));
                     transport.handle(MembershipRequestHandler.MOVED, requests::moved);
+                    transport.handle(
+                            ReplicatedLogFactory.HISTORY_SUBJECT,
+                            (from, body) -> CompletableFuture.failedFuture(
+                                    new ClusterUnavailableException("this node is opening its log")));
                     guard.listen(transport.control());
                     transport.addresses(
                             addressBook.addresses(addressBook.contacts(UnavailableReplicatedLog.INSTANCE.status())));

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
 /**
  * Feeds committed entries to the state machine a few at a time. Without this class, Atomix reads all committed entries
@@ -27,6 +28,7 @@ final class ApplyThrottle extends RaftServiceManager {
     static final int MAX_READ_AHEAD_ENTRIES = 16;
 
     private final RaftContext raft;
+    private final Consumer<Indexed<? extends RaftLogEntry>> onEntry;
     private final Field enqueued;
     private final Map<Long, CompletableFuture<Object>> awaited = new HashMap<>();
     private final AtomicInteger inFlight = new AtomicInteger();
@@ -35,10 +37,15 @@ final class ApplyThrottle extends RaftServiceManager {
     private long targetIndex;
     private long enqueuedIndex;
 
-    private ApplyThrottle(RaftContext raft, ThreadContext applyThread, ThreadContextFactory sessions)
+    private ApplyThrottle(
+            RaftContext raft,
+            ThreadContext applyThread,
+            ThreadContextFactory sessions,
+            Consumer<Indexed<? extends RaftLogEntry>> onEntry)
             throws ReflectiveOperationException {
         super(raft, applyThread, sessions);
         this.raft = raft;
+        this.onEntry = onEntry;
         enqueued = field(RaftServiceManager.class, "lastEnqueued");
         enqueuedIndex = enqueued.getLong(this);
     }
@@ -46,8 +53,11 @@ final class ApplyThrottle extends RaftServiceManager {
     /**
      * Installs an {@code ApplyThrottle} in place of the service manager that Atomix created. The original manager has
      * not applied anything at this point, and stays idle afterwards.
+     *
+     * @param onEntry receives each committed entry before it is applied
      */
-    static void set(RaftContext raft, ThreadContextFactory sessions) throws ReflectiveOperationException {
+    static void set(RaftContext raft, ThreadContextFactory sessions, Consumer<Indexed<? extends RaftLogEntry>> onEntry)
+            throws ReflectiveOperationException {
         Field managerField = field(RaftContext.class, "stateMachine");
         Object idle = managerField.get(raft);
         Field reader = field(RaftServiceManager.class, "reader");
@@ -60,7 +70,7 @@ final class ApplyThrottle extends RaftServiceManager {
                 (ThreadContext) field(RaftContext.class, "stateContext").get(raft);
         // Linux shows only 15 characters of a name, in which Atomix's names for its two threads do not differ.
         applyThread.execute(() -> Thread.currentThread().setName("raft-apply"));
-        managerField.set(raft, new ApplyThrottle(raft, applyThread, sessions));
+        managerField.set(raft, new ApplyThrottle(raft, applyThread, sessions, onEntry));
     }
 
     private static Field field(Class<?> type, String name) throws NoSuchFieldException {
@@ -144,6 +154,7 @@ final class ApplyThrottle extends RaftServiceManager {
 
     @Override
     public <T> CompletableFuture<T> apply(Indexed<? extends RaftLogEntry> entry) {
+        onEntry.accept(entry);
         inFlight.incrementAndGet();
         CompletableFuture<T> applied = super.apply(entry);
         applied.whenComplete((result, failure) -> {

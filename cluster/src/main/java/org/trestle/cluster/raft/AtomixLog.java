@@ -6,8 +6,14 @@ import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.cluster.impl.DefaultRaftMember;
 import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.protocol.AppendRequest;
+import io.atomix.protocols.raft.protocol.ConfigureRequest;
+import io.atomix.protocols.raft.protocol.InstallRequest;
 import io.atomix.protocols.raft.protocol.PollRequest;
+import io.atomix.protocols.raft.protocol.PollResponse;
+import io.atomix.protocols.raft.protocol.VoteRequest;
+import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
 import io.atomix.protocols.raft.storage.system.Configuration;
+import io.atomix.storage.journal.Indexed;
 import io.atomix.utils.concurrent.Scheduled;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
@@ -15,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -29,6 +36,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.CatchUpProgress;
 import org.trestle.cluster.log.DiskFullPeerNotifier;
+import org.trestle.cluster.log.Divergence;
 import org.trestle.cluster.log.LastEntry;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.log.LogStatus;
@@ -39,6 +47,7 @@ import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
+import org.trestle.cluster.transport.SuspendableTransport;
 
 /** One node's replicated log. Wires the parts of this package together and implements {@link ReplicatedLog}. */
 final class AtomixLog implements ReplicatedLog {
@@ -61,6 +70,7 @@ final class AtomixLog implements ReplicatedLog {
     private final AtomixLogReaderRegistry readers;
     private final RaftRolePeriodicTasks maintenance;
     private final AppendHandler appends;
+    private final HistoryGuard history;
     private final LeadershipAvoidance avoidance;
     private final LeadershipTransfer leadershipTransfer;
     private final PreVotePolicy preVotes;
@@ -94,7 +104,8 @@ final class AtomixLog implements ReplicatedLog {
         this.self = MemberIds.member(settings.self());
         AtomixLogFactory.Options options = settings.options();
         Path path = settings.directory().path();
-        PeerTransport control = settings.transport().control();
+        PeerTransport compatible = new SuspendableTransport(settings.transport(), this::hasDiverged);
+        PeerTransport control = compatible.control();
         backoff = new ElectionBackoff(settings.tuning());
         clock = new QuorumContactTracker();
         replica = new DeduplicatingStateMachine(settings.stateMachine(), applied, options.halt(), this::changed);
@@ -115,13 +126,14 @@ final class AtomixLog implements ReplicatedLog {
         avoidance = new LeadershipAvoidance(
                 settings.tuning().election(), () -> topology.rank(self) == MemberTopology.LeaderRank.WITNESS);
         raft = RaftContextFactory.context(
-                settings, self, new RaftProtocolAdapter(this::send), type, topology, this::committed);
+                settings, self, new RaftProtocolAdapter(this::send), type, topology, this::committed, this::applying);
         commitNotifier = new CommitNotifier(raft, control, timers);
         LightweightHeartbeats lightweightHeartbeats = new LightweightHeartbeats(
                 raft, control, timers, link, clock, settings.tuning(), settings.stateMachine()::isIdle);
         maintenance = RaftRolePeriodicTasks.of(
                 raft, clock, timers, lightweightHeartbeats, settings.tuning().heartbeatInterval());
         RaftSafetyGuards guards = new RaftSafetyGuards(raft);
+        history = new HistoryGuard(raft, settings, guards, backoff, this::changed);
         readers = new AtomixLogReaderRegistry(raft);
         appends = new AppendHandler(
                 new AppendHandler.Dependencies(
@@ -158,7 +170,7 @@ final class AtomixLog implements ReplicatedLog {
                 new AppendPipeline(raft, topology, timers),
                 new EarlyCommitNotifier(raft, topology, commitNotifier, handler::settled));
         view = new LogStatusBuilder(raft, handler, clock, replica, link, leadershipTransfer, timers);
-        link.attach(raft, handler::serve);
+        link.attach(raft, history, handler::serve);
         loss.attach(raft);
         // Run the command timeouts on a client event loop. A timeout completes the command's future, and the callbacks
         // of that future do client work, which must stay off the control threads.
@@ -177,7 +189,7 @@ final class AtomixLog implements ReplicatedLog {
         refusals = settings.transport().onRefused(loss::onRefused);
         raft.addRoleChangeListener(this::roleChanged);
         raft.addLeaderElectionListener(this::leaderFound);
-        settings.transport().handle(RaftMessageSender.SUBJECT, this::receive);
+        compatible.handle(RaftMessageSender.SUBJECT, this::receive);
         commitNotifier.receive(this::advance);
         lightweightHeartbeats.receive((term, commit, age, rest) -> {
             clock.heardLeader(timers.nanos(), age);
@@ -203,10 +215,30 @@ final class AtomixLog implements ReplicatedLog {
         if (message instanceof AppendRequest request) {
             return appendSender.send(to, request).thenApply(answer::cast);
         }
-        return message instanceof PollRequest && avoidance.shouldSuppressPreVote(timers.nanos())
-                ? CompletableFuture.failedFuture(
-                        new IllegalStateException("pre-vote suppressed because this node avoids leadership"))
+        if (message instanceof PollRequest || message instanceof VoteRequest) {
+            history.refresh(to);
+        }
+        return message instanceof PollRequest request
+                ? poll(to, request).thenApply(answer::cast)
                 : link.send(to, message, answer);
+    }
+
+    /** A node that is behind still asks, because a witness with the newest entries stands for election only then. */
+    private CompletableFuture<PollResponse> poll(MemberId to, PollRequest request) {
+        if (avoidance.shouldSuppressPreVote(timers.nanos())) {
+            return CompletableFuture.failedFuture(
+                    new IllegalStateException("pre-vote suppressed because this node avoids leadership"));
+        }
+        return link.send(to, request, PollResponse.class)
+                .thenApplyAsync(
+                        response -> response.accepted() && !history.mayStandForElection()
+                                ? PollResponse.builder()
+                                        .withStatus(response.status())
+                                        .withTerm(response.term())
+                                        .withAccepted(false)
+                                        .build()
+                                : response,
+                        raft.getThreadContext());
     }
 
     CompletableFuture<Void> start(Start start) {
@@ -226,6 +258,7 @@ final class AtomixLog implements ReplicatedLog {
             } else if (raft.getCluster().getConfiguration() != null) {
                 raft.transition(raft.getCluster().getMember().getType());
             }
+            history.start();
             announceStart();
             session.start();
             scheduleCheck();
@@ -269,7 +302,13 @@ final class AtomixLog implements ReplicatedLog {
             LOG.warn("A message from node={} cannot be read: {}", from, unreadable.toString());
             return CompletableFuture.failedFuture(unreadable);
         }
-        return handler.serve(MemberIds.member(from), message)
+        MemberId sender = MemberIds.member(from);
+        boolean changesLog = message.message() instanceof AppendRequest
+                || message.message() instanceof InstallRequest
+                || message.message() instanceof ConfigureRequest;
+        return (changesLog
+                        ? history.awaitComparison(sender).thenCompose(compared -> handler.serve(sender, message))
+                        : handler.serve(sender, message))
                 .thenApply(answer -> RaftCodec.encode(answer, message.second() == RaftCodec.READS_COMPACT));
     }
 
@@ -289,6 +328,10 @@ final class AtomixLog implements ReplicatedLog {
         commitNotifier.notifyFollowers();
     }
 
+    private void applying(Indexed<? extends RaftLogEntry> entry) {
+        history.committed(entry);
+    }
+
     private void advance(long term, long commit) {
         if (!closed) {
             raft.getThreadContext().execute(() -> appends.advance(term, commit));
@@ -300,6 +343,7 @@ final class AtomixLog implements ReplicatedLog {
     }
 
     private void roleChanged(RaftServer.Role role) {
+        history.roleChanged(role);
         if (role == RaftServer.Role.LEADER) {
             handler.becameLeader();
         } else {
@@ -469,6 +513,16 @@ final class AtomixLog implements ReplicatedLog {
     @Override
     public long discardedEarly() {
         return ((SnapshotFiles) raft.getSnapshotStore()).discardedEarly();
+    }
+
+    @Override
+    public Map<NodeId, Divergence> divergences() {
+        return history.divergences();
+    }
+
+    @Override
+    public boolean hasDiverged(NodeId member) {
+        return history.hasDiverged(member);
     }
 
     @Override

@@ -23,6 +23,7 @@ final class LogDirectory {
     private final FileChannel lockFile;
 
     private final FlushedIndexFile synced;
+    private final CommittedHistoryFile history;
     private final LogVerifier.Found found;
 
     private LogDirectory(Path path, FileChannel lockFile, LogVerifier.Found found) throws IOException {
@@ -30,10 +31,15 @@ final class LogDirectory {
         this.lockFile = lockFile;
         this.found = found;
         this.synced = new FlushedIndexFile(path);
+        this.history = new CommittedHistoryFile(path);
     }
 
     FlushedIndexFile synced() {
         return synced;
+    }
+
+    CommittedHistoryFile history() {
+        return history;
     }
 
     LogVerifier.Found found() {
@@ -46,6 +52,7 @@ final class LogDirectory {
 
     void close() throws IOException {
         synced.close();
+        history.close();
         lockFile.close();
     }
 

@@ -5,8 +5,10 @@ import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.partition.impl.RaftNamespaces;
 import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import io.atomix.protocols.raft.storage.RaftStorage;
+import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
 import io.atomix.protocols.raft.storage.snapshot.SnapshotStore;
 import io.atomix.storage.StorageLevel;
+import io.atomix.storage.journal.Indexed;
 import io.atomix.utils.concurrent.SingleThreadContext;
 import io.atomix.utils.concurrent.ThreadContext;
 import io.atomix.utils.concurrent.ThreadContextFactory;
@@ -14,6 +16,7 @@ import io.atomix.utils.concurrent.ThreadModel;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.log.LogException;
@@ -45,7 +48,8 @@ final class RaftContextFactory {
             RaftServerProtocol net,
             AtomixStateMachineType type,
             TopologyView topology,
-            Runnable committed)
+            Runnable committed,
+            Consumer<Indexed<? extends RaftLogEntry>> onEntry)
             throws LogException {
         Path path = settings.directory().path();
         AtomixLogFactory.Options options = settings.options();
@@ -87,7 +91,7 @@ final class RaftContextFactory {
                     context,
                     options.halt(),
                     new SnapshotPolicy(path.toFile(), options.segmentBytes(), type.machine()::allowsSnapshot));
-            ApplyThrottle.set(context, sessions);
+            ApplyThrottle.set(context, sessions, onEntry);
             forgetCancelled(context.getThreadContext());
             context.setElectionTimeout(settings.tuning().election());
             context.setHeartbeatInterval(settings.tuning().heartbeat());

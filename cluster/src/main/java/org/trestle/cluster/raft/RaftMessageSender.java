@@ -15,6 +15,7 @@ import io.atomix.protocols.raft.protocol.RaftResponse;
 import io.atomix.protocols.raft.protocol.ReconfigureRequest;
 import io.atomix.protocols.raft.protocol.VoteRequest;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,6 +45,7 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
     private final Set<MemberId> compactReaders = ConcurrentHashMap.newKeySet();
     private volatile @Nullable RaftContext context;
     private volatile @Nullable BiFunction<MemberId, RaftCodec.Envelope, CompletableFuture<RaftCodec.Envelope>> local;
+    private volatile @Nullable HistoryGuard history;
     private volatile boolean closed;
     private volatile boolean retired;
 
@@ -61,8 +63,11 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
     }
 
     void attach(
-            RaftContext raft, BiFunction<MemberId, RaftCodec.Envelope, CompletableFuture<RaftCodec.Envelope>> handler) {
+            RaftContext raft,
+            HistoryGuard guard,
+            BiFunction<MemberId, RaftCodec.Envelope, CompletableFuture<RaftCodec.Envelope>> handler) {
         context = raft;
+        history = guard;
         local = handler;
     }
 
@@ -81,19 +86,27 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
 
     @Override
     public <T> CompletableFuture<T> send(MemberId to, Object message, Class<T> answer) {
+        if (message instanceof AppendRequest request) {
+            return sendAsLeader(request.term(), to, message, answer);
+        } else if (message instanceof ConfigureRequest request) {
+            return sendAsLeader(request.term(), to, message, answer);
+        } else if (message instanceof InstallRequest request) {
+            return sendAsLeader(request.term(), to, message, answer);
+        }
+        return sendNow(to, message, answer);
+    }
+
+    /** Runs on the Raft thread. */
+    private <T> CompletableFuture<T> sendAsLeader(long term, MemberId to, Object message, Class<T> answer) {
+        return inTerm(term, Objects.requireNonNull(history).ifHarmless(to, term, () -> sendNow(to, message, answer)));
+    }
+
+    private <T> CompletableFuture<T> sendNow(MemberId to, Object message, Class<T> answer) {
         long sent = timers.nanos();
-        CompletableFuture<T> answered = request(to, message).thenApply(envelope -> {
+        return request(to, message).thenApply(envelope -> {
             recordResponse(to, message, envelope.message(), sent);
             return answer.cast(envelope.message());
         });
-        if (message instanceof AppendRequest request) {
-            return inTerm(request.term(), answered);
-        } else if (message instanceof ConfigureRequest request) {
-            return inTerm(request.term(), answered);
-        } else if (message instanceof InstallRequest request) {
-            return inTerm(request.term(), answered);
-        }
-        return answered;
     }
 
     /**

@@ -119,22 +119,29 @@ final class RaftSafetyGuards {
         return Math.max(raft.getLastApplied(), snapshotIndex()) >= index;
     }
 
-    private long snapshotIndex() {
+    long snapshotIndex() {
         Snapshot newest = raft.getSnapshotStore().getCurrentSnapshot();
         return newest == null ? 0 : newest.index();
     }
 
     private boolean has(long index, long term) {
+        RaftLogEntry entry = entryAt(index);
+        return entry != null && entry.term() == term;
+    }
+
+    /** Returns the entry with this index, or null if the log does not contain it. */
+    @Nullable
+    RaftLogEntry entryAt(long index) {
         RaftLogReader reader = raft.getLogReader();
         if (index > raft.getLogWriter().getLastIndex() || index < reader.getFirstIndex()) {
-            return false;
+            return null;
         }
         reader.reset(index);
         if (!reader.hasNext()) {
-            return false;
+            return null;
         }
         Indexed<RaftLogEntry> entry = reader.next();
-        return entry.index() == index && entry.entry().term() == term;
+        return entry.index() == index ? entry.entry() : null;
     }
 
     private static AppendRequest append(

@@ -242,7 +242,7 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
     private void dispatchRequest(NodeId from, String subject, long id, byte[] body, FrameWriter out) {
         BiFunction<NodeId, byte[], CompletionStage<byte[]>> handler = context.handlers.get(subject);
         if (handler == null) {
-            answer(id, out, null, new IllegalStateException("this node does not answer \"" + subject + "\""));
+            answer(id, out, null, new IllegalStateException(PeerException.UNKNOWN_SUBJECT + "\"" + subject + "\""));
         } else if (answering >= context.limits.pendingRequests()) {
             answer(id, out, null, new IllegalStateException("too many requests are pending on this node"));
         } else {

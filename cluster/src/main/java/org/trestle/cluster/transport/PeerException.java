@@ -4,6 +4,9 @@ package org.trestle.cluster.transport;
 public final class PeerException extends Exception {
     private static final long serialVersionUID = 1L;
 
+    /** Begins the answer to a request for which the peer has no handler. Every release sends these words. */
+    static final String UNKNOWN_SUBJECT = "this node does not answer ";
+
     /** The type of the failure. */
     public enum Kind {
         /** The connection was refused, so the peer did not receive the request. */
@@ -25,5 +28,10 @@ public final class PeerException extends Exception {
 
     public Kind kind() {
         return kind;
+    }
+
+    /** Returns whether the peer has no handler for the request, as opposed to one that has failed. */
+    public boolean isUnknownSubject() {
+        return kind == Kind.FAILED && String.valueOf(getMessage()).contains(UNKNOWN_SUBJECT);
     }
 }

@@ -10,15 +10,21 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * A view of a transport that neither sends nor receives while {@code suspended} is true. Its user then behaves as in a
+ * A view of a transport that exchanges nothing with the peers that are {@code suspended}. Its user then behaves as in a
  * network partition, while the other users of the transport continue.
  */
-public record SuspendableTransport(PeerTransport transport, BooleanSupplier suspended) implements PeerTransport {
+public record SuspendableTransport(PeerTransport transport, Predicate<NodeId> suspended) implements PeerTransport {
+    /** Creates a view that suspends all peers at once. */
+    public SuspendableTransport(PeerTransport transport, BooleanSupplier suspended) {
+        this(transport, peer -> suspended.getAsBoolean());
+    }
+
     private static CompletionStage<byte[]> refusal() {
         return CompletableFuture.failedFuture(
                 new PeerException(PeerException.Kind.UNREACHABLE, "the node has suspended this traffic"));
@@ -36,12 +42,17 @@ public record SuspendableTransport(PeerTransport transport, BooleanSupplier susp
 
     @Override
     public CompletionStage<byte[]> request(NodeId to, String subject, byte[] body, Duration timeout) {
-        return suspended.getAsBoolean() ? refusal() : transport.request(to, subject, body, timeout);
+        return suspended.test(to) ? refusal() : transport.request(to, subject, body, timeout);
+    }
+
+    @Override
+    public CompletionStage<byte[]> requestBulk(NodeId to, String subject, byte[] body, Duration timeout) {
+        return suspended.test(to) ? refusal() : transport.requestBulk(to, subject, body, timeout);
     }
 
     @Override
     public void handle(String subject, BiFunction<NodeId, byte[], CompletionStage<byte[]>> handler) {
-        transport.handle(subject, (from, body) -> suspended.getAsBoolean() ? refusal() : handler.apply(from, body));
+        transport.handle(subject, (from, body) -> suspended.test(from) ? refusal() : handler.apply(from, body));
     }
 
     @Override
@@ -51,7 +62,7 @@ public record SuspendableTransport(PeerTransport transport, BooleanSupplier susp
 
     @Override
     public boolean send(NodeId to, String subject, ByteBuf body) {
-        if (suspended.getAsBoolean()) {
+        if (suspended.test(to)) {
             body.release();
             return false;
         }
@@ -60,7 +71,7 @@ public record SuspendableTransport(PeerTransport transport, BooleanSupplier susp
 
     @Override
     public boolean hasInboundLink(NodeId from) {
-        return transport.hasInboundLink(from);
+        return !suspended.test(from) && transport.hasInboundLink(from);
     }
 
     @Override
@@ -81,7 +92,7 @@ public record SuspendableTransport(PeerTransport transport, BooleanSupplier susp
     @Override
     public void onMessage(String subject, BiConsumer<NodeId, ByteBuf> handler) {
         transport.onMessage(subject, (from, body) -> {
-            if (!suspended.getAsBoolean()) {
+            if (!suspended.test(from)) {
                 handler.accept(from, body);
             }
         });
@@ -94,7 +105,7 @@ public record SuspendableTransport(PeerTransport transport, BooleanSupplier susp
 
     @Override
     public long lastHeard(NodeId node) {
-        return transport.lastHeard(node);
+        return suspended.test(node) ? 0 : transport.lastHeard(node);
     }
 
     @Override

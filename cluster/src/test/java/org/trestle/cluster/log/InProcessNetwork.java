@@ -190,7 +190,7 @@ public final class InProcessNetwork implements AutoCloseable {
                 return;
             }
             handler.apply(from, body).whenComplete((reply, error) -> {
-                if (!dead && !unanswered.test(body)) {
+                if (!dead && (subject.equals(ReplicatedLogFactory.HISTORY_SUBJECT) || !unanswered.test(body))) {
                     deliver(self, from, () -> {
                         if (error == null) {
                             answer.complete(reply);

@@ -7,8 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.cluster.node.LoopbackCluster.await;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,7 +17,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,6 +27,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.SiteRecovery.TakeoverPlan;
 import org.trestle.cluster.membership.MembershipMetadataTable;
+import org.trestle.testing.Directories;
 
 /** A site continues after the loss of the other, which then cannot serve with its old state and rejoins. */
 @Tag("slow")
@@ -142,7 +140,7 @@ final class TakeoverIT {
         running.put(3, nodes.open(settings(data.resolve("n3"), 3), step -> {
             Path image = data.resolve("image" + images.size());
             images.put(step, image);
-            copy(data.resolve("n3"), image);
+            Directories.copy(data.resolve("n3"), image);
         }));
         await(node(3).siteRecovery().takeOver(step -> {}));
         stop(3);
@@ -250,15 +248,5 @@ final class TakeoverIT {
         String message = String.valueOf(
                 assertThrows(MembershipException.class, () -> await(command)).getMessage());
         assertTrue(message.contains(reason), message);
-    }
-
-    private static void copy(Path from, Path to) {
-        try (Stream<Path> tree = Files.walk(from)) {
-            for (Path file : tree.toList()) {
-                Files.copy(file, to.resolve(from.relativize(file)));
-            }
-        } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
-        }
     }
 }

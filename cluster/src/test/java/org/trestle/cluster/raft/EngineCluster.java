@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
@@ -66,11 +67,16 @@ final class EngineCluster {
     final SimNetwork network;
     private final Path root;
     private final LogTuning tuning;
-    private final Map<Long, Long> common = AgreementCheckingMachine.common();
     private final Map<NodeId, NodeAddress> addressBook = new HashMap<>();
     final Map<Integer, Node> nodes = new LinkedHashMap<>();
     /** Whether the cluster is idle, which slows heartbeats down. */
     boolean atRest;
+
+    /** The commands with which the nodes that start afterwards must agree. */
+    Map<Long, Long> common = AgreementCheckingMachine.common();
+
+    /** Receives each node that reports a divergence, however briefly. */
+    Consumer<Node> onDivergence = node -> {};
 
     /** Multiplies the sizes of segments and entries for the nodes that start afterwards. */
     int sizeFactor = 1;
@@ -108,7 +114,13 @@ final class EngineCluster {
         CompletionStage<ReplicatedLog> opened =
                 engine.open(node.id, directory(node), start, transport, ledger, tuning, process);
         node.log = (AtomixLog) await("the start of " + node, opened, Duration.ofSeconds(30));
-        node.log().setTopology(topology);
+        AtomixLog log = node.log();
+        log.setTopology(topology);
+        log.onChange(status -> {
+            if (!log.divergences().isEmpty()) {
+                onDivergence.accept(node);
+            }
+        });
         return node;
     }
 

@@ -1,8 +1,12 @@
 package org.trestle.cluster.raft;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,6 +45,7 @@ public final class EngineSimulation {
     private final List<String> history = new ArrayList<>();
     private final Set<String> acknowledged = new HashSet<>();
     private final List<String> wrongResults = new ArrayList<>();
+    private final Set<Node> falseAlarms = new HashSet<>();
     private final int size;
     private final boolean distant;
     private int words;
@@ -57,6 +62,7 @@ public final class EngineSimulation {
                 64L << 20,
                 ELECTION);
         cluster = new EngineCluster(directory, tuning, seed);
+        cluster.onDivergence = falseAlarms::add;
         rest = new Random(seed * 17);
         size = any(2, 3, 3, 3, 5);
         distant = seed % 2 == 0;
@@ -252,12 +258,24 @@ public final class EngineSimulation {
     private void restartAll() {
         List<Node> order = new ArrayList<>(cluster.nodes.values());
         cluster.alive().forEach(cluster::kill);
+        order.forEach(this::loseUnflushedHistory);
         java.util.Collections.shuffle(order, random);
         int back = random.nextBoolean() ? order.size() : order.size() / 2 + 1;
         note("restarting " + order.subList(0, back));
         for (Node node : order.subList(0, back)) {
             pass(700);
             cluster.start(node.number, Start.RESUME);
+        }
+    }
+
+    /** A power failure may lose any part of a file that is not flushed. So does running a release without that file. */
+    private void loseUnflushedHistory(Node node) {
+        Path path = cluster.directory(node).resolve(CommittedHistoryFile.FILE);
+        try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
+            int size = (int) file.size();
+            file.write(ByteBuffer.allocate(rest.nextInt(size + 1)), rest.nextInt(size + 1));
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
         }
     }
 
@@ -361,6 +379,9 @@ public final class EngineSimulation {
         List<CompletableFuture<byte[]>> answers =
                 cluster.alive().stream().map(this::submit).toList();
         cluster.await("a command " + when, CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new)), SOON);
+        if (!falseAlarms.isEmpty()) {
+            throw new AssertionError("no disk was restored, but these nodes reported a divergence: " + falseAlarms);
+        }
     }
 
     /**

@@ -57,7 +57,7 @@ final class EngineSimulationTest {
     }
 
     /** Prefers a RAM disk, because the engine flushes after every entry. */
-    private static Path directory() throws IOException {
+    static Path directory() throws IOException {
         Path memory = Path.of("/dev/shm");
         return Files.isWritable(memory)
                 ? Files.createTempDirectory(memory, "trestle-")

@@ -2,6 +2,7 @@ package org.trestle.cluster.raft;
 
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import java.util.List;
+import org.trestle.cluster.log.ReplicatedLogFactory;
 
 /** Classifies Raft messages, so that a fault can target one kind. */
 final class RaftMessageKinds {
@@ -18,6 +19,7 @@ final class RaftMessageKinds {
             "OpenSessionRequest",
             "CommandRequest",
             "KeepAliveRequest",
+            ReplicatedLogFactory.HISTORY_SUBJECT,
             RaftMessageDispatcher.VOTERS,
             LeadershipTransfer.RELEASE,
             LeadershipTransfer.START_ELECTION,
