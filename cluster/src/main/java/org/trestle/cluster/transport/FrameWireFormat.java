@@ -37,6 +37,19 @@ final class FrameWireFormat {
      */
     static final int PAIRED_LINK = 2;
 
+    /** The value of the fourth byte of a greeting for a link that any event loop may read. */
+    static final int UNPLACED_LINK = 0;
+
+    /**
+     * The size of the optional end of a greeting: the sender's {@linkplain PeerInstances instance}, and whether it knows
+     * that it is a clone. The answer to such a greeting continues with the recipient's instance and a verdict. Earlier
+     * releases ignore both.
+     */
+    static final int INSTANCE_BYTES = Long.BYTES + 1;
+
+    /** The verdict for an admitted instance. Any other is the time in nanoseconds since its rival was last heard. */
+    static final long ADMITTED = -1;
+
     private FrameWireFormat() {}
 
     /** Returns the newest version that both this node and the given range support, or 0 if there is none. */

@@ -8,7 +8,9 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import io.netty.util.NetUtil;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
 import java.util.concurrent.CompletableFuture;
@@ -41,6 +43,8 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
     private Timers.@Nullable Timer deadline;
     private boolean helloSeen;
     private boolean counted;
+    private long instance = PeerInstances.UNKNOWN;
+    private boolean isFromClone;
     private int answering;
 
     InboundLink(PeerLinkDependencies context, InboundConnections accepted) {
@@ -133,7 +137,7 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
     @Override
     public void bytesReceived() {
         Peer known = peer;
-        if (known != null) {
+        if (known != null && counted) {
             known.lastHeard().set(context.timers.nanos());
         }
     }
@@ -148,7 +152,15 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
             int newest = body.readUnsignedByte();
             int code = body.readUnsignedByte();
             int oldest = body.isReadable() ? body.readUnsignedByte() : newest;
-            joinPlane(body, () -> onGreeting(known, newest, oldest, code, out));
+            int link = body.isReadable() ? body.readUnsignedByte() : FrameWireFormat.UNPLACED_LINK;
+            int pair = link == FrameWireFormat.PAIRED_LINK && body.readableBytes() >= Short.BYTES
+                    ? body.readUnsignedShort()
+                    : -1;
+            if (body.readableBytes() >= FrameWireFormat.INSTANCE_BYTES) {
+                instance = body.readLong();
+                isFromClone = body.readBoolean();
+            }
+            joinPlane(link, pair, () -> onGreeting(known, newest, oldest, code, out));
         } else if (role == PeerLinkType.TELLS && kind == FrameKind.TELL) {
             dispatchMessage(known.node(), subject, body);
         } else if (role == PeerLinkType.REQUESTS && kind == FrameKind.REQUEST) {
@@ -163,9 +175,10 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
      * loop handles either control traffic (Raft and failure detection) or client traffic. The peer sends nothing until
      * it has the answer.
      *
-     * @param placement the optional trailing bytes of the greeting, which select the loop
+     * @param link the kind of link that the greeting names
+     * @param pair the number of the peer's event loop, or -1
      */
-    private void joinPlane(ByteBuf placement, Runnable answer) {
+    private void joinPlane(int link, int pair, Runnable answer) {
         helloSeen = true;
         ControlPlaneEventLoops threads = context.threads;
         ChannelHandlerContext open = channel;
@@ -174,50 +187,71 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
             return;
         }
         cancelDeadline();
-        AcceptedChannelDispatcher.move(open.channel(), loopFor(placement, threads), () -> {
+        AcceptedChannelDispatcher.move(open.channel(), loopFor(link, pair, threads), () -> {
             if (open.channel().isActive()) {
                 answer.run();
             }
         });
     }
 
-    private EventLoop loopFor(ByteBuf placement, ControlPlaneEventLoops threads) {
-        int kind = placement.isReadable() ? placement.readUnsignedByte() : 0;
-        if (kind == FrameWireFormat.CONTROL_LINK) {
+    private EventLoop loopFor(int link, int pair, ControlPlaneEventLoops threads) {
+        if (link == FrameWireFormat.CONTROL_LINK) {
             return threads.control();
         }
-        return kind == FrameWireFormat.PAIRED_LINK && placement.readableBytes() >= Short.BYTES
-                ? context.dataLoops.get(placement.readUnsignedShort() % context.dataLoops.size())
-                : context.group.next();
+        return pair >= 0 ? context.dataLoops.get(pair % context.dataLoops.size()) : context.group.next();
     }
 
     private void onGreeting(Peer known, int newest, int oldest, int code, FrameWriter out) {
-        role = PeerLinkType.of(code);
         int version = FrameWireFormat.common(newest, oldest);
-        ByteBuf greeting = Unpooled.buffer(1);
+        ByteBuf greeting = Unpooled.buffer();
         greeting.writeByte(version == 0 ? FrameWireFormat.VERSION : version);
-        out.add(FrameKind.HELLO, "", 0, greeting);
         if (version == 0) {
+            out.add(FrameKind.HELLO, "", 0, greeting);
             context.incompatible(known, newest);
             // Close the connection only after this node's greeting has been flushed, so that the other node also learns
             // that the protocol versions are incompatible.
             loop(() -> malformed(FrameWireFormat.incompatibleMessage(newest)));
             return;
         }
-        if (role == null) {
+        PeerLinkType requested = PeerLinkType.of(code);
+        ChannelHandlerContext open = channel;
+        if (requested == null || open == null) {
+            out.add(FrameKind.HELLO, "", 0, greeting);
             malformed("an unknown link role " + code);
             return;
         }
-        context.markCompatible(known);
-        ChannelHandlerContext open = channel;
-        if (open != null && !counted) {
-            counted = true;
-            DisconnectCauseClassifier.watch(open.channel());
-            known.connections().opened();
-            context.onInboundLink.accept(known.node());
+        if (context.isClone() || isFromClone) {
+            greeting.release();
+            refuseClone(known, open);
+            return;
         }
+        boolean admitted = known.instances().admit(instance);
+        if (instance != PeerInstances.UNKNOWN) {
+            long silence =
+                    Math.max(0, context.timers.nanos() - known.lastHeard().get());
+            greeting.writeLong(context.instance).writeLong(admitted ? FrameWireFormat.ADMITTED : silence);
+        }
+        out.add(FrameKind.HELLO, "", 0, greeting);
+        if (!admitted) {
+            loop(() -> reject(TransportMeters.Reason.DUPLICATE));
+            return;
+        }
+        role = requested;
+        context.markCompatible(known);
+        counted = true;
+        bytesReceived();
+        DisconnectCauseClassifier.watch(open.channel());
+        known.connections().opened();
+        context.onInboundLink.accept(known.node());
         cancelDeadline();
         decoder.limit(context.limits.frameBytes());
+    }
+
+    private void refuseClone(Peer known, ChannelHandlerContext open) {
+        if (isFromClone && open.channel().remoteAddress() instanceof InetSocketAddress remote) {
+            known.instances().cloneSeen(NetUtil.toAddressString(remote.getAddress()), context.timers.nanos());
+        }
+        reject(TransportMeters.Reason.DUPLICATE);
     }
 
     private void loop(Runnable task) {
@@ -306,6 +340,7 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
     public void channelInactive(ChannelHandlerContext ctx) {
         accepted.unregister(peer == null ? null : peer.node(), ctx.channel());
         if (peer != null && counted) {
+            peer.instances().closed(instance);
             peer.connections().closed(ending);
         }
         if (outbox != null) {

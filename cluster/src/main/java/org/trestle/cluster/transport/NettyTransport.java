@@ -15,6 +15,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
@@ -78,6 +79,15 @@ public final class NettyTransport implements PeerTransport {
             planes.forEach(plane -> plane.redial(node));
             bulk.redial(node);
         };
+        context.onDisplaced = accepted::close;
+        context.onClone = () -> {
+            synchronized (addressBookLock) {
+                Map<NodeId, NodeAddress> addressesByNode = new HashMap<>();
+                context.addressBook().forEach((node, peer) -> addressesByNode.put(node, peer.address()));
+                addresses(Map.of());
+                addresses(addressesByNode);
+            }
+        };
     }
 
     /** Opens the cluster port. Fails with an {@link java.io.IOException} that names the port and says what to do. */
@@ -139,6 +149,20 @@ public final class NettyTransport implements PeerTransport {
     @Override
     public @Nullable String trustProblem() {
         return context.tls().clockProblem();
+    }
+
+    @Override
+    public boolean isClone() {
+        return context.isClone();
+    }
+
+    @Override
+    public List<Clone> clones() {
+        long now = context.timers.nanos();
+        return context.addressBook().values().stream()
+                .flatMap(peer ->
+                        Stream.ofNullable(peer.instances().cloneHost(now)).map(host -> new Clone(peer.node(), host)))
+                .toList();
     }
 
     @Override

@@ -41,6 +41,8 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
     private final DisconnectCauseClassifier ending = new DisconnectCauseClassifier();
     private @Nullable String failureReason;
     private long lastRead;
+    private long greetingSent;
+    private long instance = PeerInstances.UNKNOWN;
     private boolean greeted;
     private boolean over;
 
@@ -147,7 +149,11 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
             greeting.writeByte(FrameWireFormat.CONTROL_LINK);
         } else if (link.role() == PeerLinkType.TELLS) {
             greeting.writeByte(FrameWireFormat.PAIRED_LINK).writeShort(context.dataLoops.indexOf(loop));
+        } else {
+            greeting.writeByte(FrameWireFormat.UNPLACED_LINK);
         }
+        greeting.writeLong(context.instance).writeBoolean(context.isClone());
+        greetingSent = context.timers.nanos();
         out.add(FrameKind.HELLO, "", 0, greeting);
     }
 
@@ -168,19 +174,27 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
         if (greeted) {
             link.received(kind, id, body);
         } else if (kind == FrameKind.HELLO && body.isReadable() && out != null) {
-            greeted(body.readUnsignedByte(), out);
+            greeted(body, out);
         } else {
             malformed("it sent no greeting");
         }
     }
 
-    private void greeted(int version, FrameWriter out) {
+    private void greeted(ByteBuf answer, FrameWriter out) {
+        int version = answer.readUnsignedByte();
         if (FrameWireFormat.common(version, version) == 0) {
             context.incompatible(link.peer(), version);
             malformed(FrameWireFormat.incompatibleMessage(version));
             return;
         }
         context.markCompatible(link.peer());
+        if (!isAdmitted(answer)) {
+            end(Kind.UNREACHABLE, "it is connected to another process with this node's identity");
+            return;
+        }
+        if (link.peer().instances().reached(instance)) {
+            context.onDisplaced.accept(link.peer().node());
+        }
         Channel open = channel;
         if (open != null) {
             DisconnectCauseClassifier.watch(open);
@@ -192,6 +206,19 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
         bytesReceived();
         context.meters.linkUp();
         link.up(this, out);
+    }
+
+    private boolean isAdmitted(ByteBuf answer) {
+        long verdict = FrameWireFormat.ADMITTED;
+        if (answer.readableBytes() >= 2 * Long.BYTES) {
+            instance = answer.readLong();
+            verdict = answer.readLong();
+        }
+        if (verdict != FrameWireFormat.ADMITTED
+                && link.peer().instances().refusedFor(greetingSent - verdict, context.timers.nanos())) {
+            context.markAsClone(link.peer());
+        }
+        return verdict == FrameWireFormat.ADMITTED && !context.isClone();
     }
 
     @Override
@@ -257,6 +284,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
         }
         if (greeted) {
             context.meters.linkDown();
+            link.peer().instances().closed(instance);
             link.peer().connections().closed(ending);
         }
         link.down(this, new PeerException(kind, link.peer() + ": " + reason));

@@ -12,6 +12,9 @@ import org.trestle.cluster.transport.PeerException.Kind;
  * exponential backoff. Confined to its event loop.
  */
 abstract class OutboundLink {
+    /** A clone dials only so that the members can report it. */
+    private static final Duration CLONE_PAUSE = Duration.ofSeconds(5);
+
     private final PeerLinkDependencies context;
     private final EventLoop loop;
     private final Peer peer;
@@ -62,6 +65,10 @@ abstract class OutboundLink {
             return;
         }
         Timers.Timer waiting = redial;
+        if (waiting != null && context.isClone()) {
+            whenDown(new PeerException(Kind.UNREACHABLE, "this node is a clone"));
+            return;
+        }
         if (waiting != null) {
             waiting.cancel();
             redial = null;
@@ -127,7 +134,12 @@ abstract class OutboundLink {
         if (closed || dial != null) {
             return;
         }
-        redial = context.timers.after(pause, () -> loop.execute(this::connect));
+        redial = context.timers.after(
+                context.isClone() ? CLONE_PAUSE : pause,
+                () -> loop.execute(() -> {
+                    redial = null;
+                    connect();
+                }));
         Duration doubled = pause.multipliedBy(2);
         Duration max = context.limits.redialMax();
         pause = doubled.compareTo(max) > 0 ? max : doubled;

@@ -9,15 +9,16 @@ import org.trestle.cluster.api.NodeId;
  *
  * @param lastHeard when the last byte from this peer arrived, in the timers' nanoseconds; 0 if never
  */
-record Peer(NodeId node, NodeAddress address, AtomicLong lastHeard, PeerConnections connections) {
+record Peer(
+        NodeId node, NodeAddress address, AtomicLong lastHeard, PeerConnections connections, PeerInstances instances) {
 
     Peer(NodeId node, NodeAddress address) {
-        this(node, address, new AtomicLong(), new PeerConnections());
+        this(node, address, new AtomicLong(), new PeerConnections(), new PeerInstances());
     }
 
     /** Returns this peer with another address. */
     Peer at(NodeAddress other) {
-        return new Peer(node, other, lastHeard, connections);
+        return new Peer(node, other, lastHeard, connections, instances);
     }
 
     @Override

@@ -15,12 +15,14 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -49,6 +51,17 @@ final class PeerLinkDependencies {
 
     /** Notified when a peer has connected to this node. */
     volatile Consumer<NodeId> onInboundLink = node -> {};
+
+    /** Tells this process from another that has the same certificate. */
+    final long instance = new SecureRandom().nextLong() | 1;
+
+    /** Closes the inbound connections of a peer. */
+    volatile Consumer<NodeId> onDisplaced = node -> {};
+
+    /** Notified once when this node has turned out to be a clone. */
+    volatile Runnable onClone = () -> {};
+
+    private final AtomicBoolean isClone = new AtomicBoolean();
 
     /** Peers with an incompatible protocol version, each of which is logged once. */
     private final Set<NodeId> incompatible = ConcurrentHashMap.newKeySet();
@@ -99,6 +112,21 @@ final class PeerLinkDependencies {
     @Nullable
     Peer peer(NodeId node) {
         return addressBook.get(node);
+    }
+
+    boolean isClone() {
+        return isClone.get();
+    }
+
+    /** Keeps this process out of the cluster for good, so that it does not step in when the original restarts. */
+    void markAsClone(Peer witness) {
+        if (isClone.compareAndSet(false, true)) {
+            LOG.warn(
+                    "this machine is a clone: {} is connected to another running node with this node's identity; "
+                            + "this node stays out of the cluster, and \"xmpp cluster status\" says what to do",
+                    witness);
+            onClone.run();
+        }
     }
 
     /** Logs once that a member has an incompatible protocol version. */

@@ -3,12 +3,14 @@ package org.trestle.cluster.transport;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
@@ -86,6 +88,16 @@ public interface PeerTransport {
      */
     default @Nullable String trustProblem() {
         return null;
+    }
+
+    /** Returns whether another running process has this node's identity, so that this one stays out of the cluster. */
+    default boolean isClone() {
+        return false;
+    }
+
+    /** Returns the clones of peers that this node refuses. */
+    default List<Clone> clones() {
+        return List.of();
     }
 
     /**

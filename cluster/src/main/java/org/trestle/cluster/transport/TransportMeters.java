@@ -11,6 +11,7 @@ final class TransportMeters {
     enum Reason {
         STRANGER,
         NOT_A_MEMBER,
+        DUPLICATE,
         HANDSHAKE,
         MALFORMED,
         TOO_MANY,
