@@ -34,6 +34,12 @@ public interface CommittedStoreWriteSink {
     default void forking(LatestStoreWritePosition current, LatestStoreWritePosition next) throws IOException {}
 
     /**
+     * Called when this node has closed its log to join its former cluster again. The cluster may have given the numbers
+     * of this node's records to others, after a restore of its machines, so they must not be used again. May block.
+     */
+    default void superseded() throws IOException {}
+
+    /**
      * Returns whether a snapshot may replace the log now. The result is false while {@link #flush} would fail, because
      * the log is then needed to recover the records. Thread-safe.
      */

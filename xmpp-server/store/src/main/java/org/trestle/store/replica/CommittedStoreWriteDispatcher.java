@@ -143,6 +143,11 @@ public final class CommittedStoreWriteDispatcher implements CommittedStoreWriteS
         files.noteFork(current, next);
     }
 
+    @Override
+    public void superseded() throws IOException {
+        files.noteSuperseded();
+    }
+
     /** Returns a future that completes when the store's thread has processed all operations that are queued now. */
     public CompletableFuture<?> drained() {
         LatestStoreWritePosition head = worker.received();

@@ -9,6 +9,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
@@ -30,6 +31,10 @@ final class StoreFiles {
     private static final String DAMAGED = ".damaged";
     private static final String PREVIOUS = ".previous";
     private static final String FORK = ".fork";
+    private static final String SUPERSEDED = ".superseded";
+
+    /** While this file exists, the next SQLite file to be opened belongs to a history that the cluster may not share. */
+    private static final String SUPERSEDE_MARKER = "supersede";
 
     /** The suffixes of a database's rollback journal, and of the write-ahead log that earlier releases used. */
     private static final List<String> JOURNALS = List.of("-journal", "-wal");
@@ -54,6 +59,9 @@ final class StoreFiles {
         }
         create(directory);
         Path file = file(directory, head.history(), DATABASE);
+        if (Files.exists(directory.resolve(SUPERSEDE_MARKER))) {
+            supersede(directory, head.history());
+        }
         Path fork = file(directory, head.history(), FORK);
         if (!Files.exists(fork)) {
             return SqliteEngine.open(ownerOnly(file), head.seed());
@@ -88,6 +96,31 @@ final class StoreFiles {
             String fields = current.history() + " " + current.sequence() + " " + next.sequence() + "\n";
             DurableFiles.write(file(directory, next.history(), FORK), fields.getBytes(StandardCharsets.US_ASCII));
         }
+    }
+
+    /** Makes the next {@link #open} begin with an empty file. The old one is kept like that of a former cluster. */
+    void noteSuperseded() throws IOException {
+        if (directory != null && Files.isDirectory(directory)) {
+            DurableFiles.write(directory.resolve(SUPERSEDE_MARKER), new byte[0]);
+        }
+    }
+
+    /** Also renames the files that were set aside, because the node could otherwise return to them or salvage them. */
+    private void supersede(Path directory, long history) throws IOException {
+        List<Path> files = new ArrayList<>(List.of(file(directory, history, DATABASE)));
+        files.addAll(setAsideFiles(history));
+        for (Path file : files) {
+            String suffix = SUPERSEDED;
+            for (int number = 2; existing(history, suffix) != null; number++) {
+                suffix = SUPERSEDED + "-" + number;
+            }
+            if (Files.exists(file)) {
+                // The retention starts now, with the time of the marker.
+                Files.setLastModifiedTime(file, Files.getLastModifiedTime(directory.resolve(SUPERSEDE_MARKER)));
+                move(file, file(directory, history, suffix));
+            }
+        }
+        DurableFiles.delete(directory.resolve(SUPERSEDE_MARKER));
     }
 
     /** Deletes the SQLite file with this history ID, including its journal. The file must be closed. */
@@ -171,12 +204,15 @@ final class StoreFiles {
         String current = file(directory, history, "").toString();
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.toList()) {
-                boolean obsolete = file.toString().startsWith(current)
+                boolean inUse =
+                        file.toString().startsWith(current) && !file.toString().startsWith(current + SUPERSEDED);
+                boolean obsolete = inUse
                         ? file.toString().startsWith(current + DAMAGED)
                                 || file.toString().startsWith(current + PREVIOUS)
                         : file.getFileName()
                                         .toString()
-                                        .matches("[0-9a-f]{16}\\.(db|damaged(-\\d+)?|previous|fork)(-journal|-wal)?")
+                                        .matches(
+                                                "[0-9a-f]{16}\\.(db|(damaged|superseded)(-\\d+)?|previous|fork)(-journal|-wal)?")
                                 && Files.getLastModifiedTime(file)
                                         .toInstant()
                                         .isBefore(now.minus(FORMER_FILE_RETENTION));

@@ -95,6 +95,9 @@ final class StoreWorker {
     private boolean signalled;
     private boolean closed;
 
+    /** Whether the node has closed a log since the last round. The next log may have the same history ID. */
+    private boolean logClosed;
+
     private volatile long queuedBytes;
     private volatile @Nullable LatestStoreWritePosition received;
     private volatile boolean failed;
@@ -197,6 +200,7 @@ final class StoreWorker {
                 // The node has switched to another Raft log, for example by joining another cluster, so discard the
                 // operations queued from the old log. If the node switches back, the old log is replayed and delivers
                 // them again.
+                logClosed |= head == null;
                 queue.clear();
                 queuedBytes = 0;
                 dropped = false;
@@ -295,11 +299,14 @@ final class StoreWorker {
         List<QueuedTask<?>> late = new ArrayList<>();
         LatestStoreWritePosition head;
         boolean stop;
+        boolean release;
         lock.lock();
         try {
             awaitWork();
             head = received;
             stop = closed;
+            release = logClosed;
+            logClosed = false;
             if (!copy.hasFailed() && !queue.isEmpty()) {
                 batch = queue;
                 queue = new ArrayList<>();
@@ -310,9 +317,10 @@ final class StoreWorker {
         } finally {
             lock.unlock();
         }
-        if (head == null) {
+        if (head == null || release) {
             copy.release();
-        } else {
+        }
+        if (head != null) {
             boolean hadFailed = copy.hasFailed();
             copy.follow(head);
             if (hadFailed && !copy.hasFailed()) {

@@ -8,8 +8,12 @@ import static org.trestle.store.StoreConformance.await;
 import static org.trestle.store.StoreConformance.bytes;
 import static org.trestle.store.StoreConformance.refusal;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -64,6 +68,28 @@ final class StoreCatchUpTest extends StoreFixture {
         cluster.node(0).stop();
         assertEquals(List.of("2", "3"), newest(1, 2));
         assertEquals(6, await(store(1).query(ArchiveQuery.of(BOB).build())).total());
+    }
+
+    @Test
+    void aSupersededFileIsKeptButNotUsedAgain() throws Exception {
+        start(2);
+        chat("1", "2");
+        StoreCluster.Member rejoining = cluster.node(1);
+        rejoining.stop();
+        rejoining.feed.superseded();
+        rejoining.startFromSnapshotOf(cluster.node(0));
+        await(rejoining.feed.drained());
+
+        assertEquals(StoreHealth.State.CATCHING_UP, state(1));
+        awaitComplete(1);
+        assertEquals(List.of("1", "2"), texts(1, ALICE));
+        StoreFiles files = new StoreFiles(rejoining.files);
+        long history = store(1).head().history();
+        Path kept = rejoining.files.resolve(HexFormat.of().toHexDigits(history) + ".superseded");
+        files.deleteObsolete(history, Instant.now());
+        assertTrue(Files.exists(kept));
+        files.deleteObsolete(history, Instant.now().plus(Duration.ofDays(8)));
+        assertFalse(Files.exists(kept));
     }
 
     private List<String> newest(int node, int max) throws Exception {
